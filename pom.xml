@@ -7,7 +7,7 @@
 
   <groupId>io.sierra</groupId>
   <artifactId>sierra</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
   <name>SierraDB for the JVM</name>
   <description>A clustered event store that speaks the Redis protocol.</description>
@@ -36,6 +36,7 @@
     <module>sierra-protocol</module>
     <module>sierra-client</module>
     <module>sierra-storage</module>
+    <module>sierra-backup</module>
     <module>sierra-cluster</module>
     <module>sierra-server-common</module>
     <module>sierra-groups</module>
@@ -47,7 +48,6 @@
     <module>sierra-dist</module>
     <module>sierra-testcontainers</module>
     <module>sierra-spring-boot-starter</module>
-    <module>sierra-api-check</module>
     <module>sierra-bench</module>
   </modules>
 
@@ -58,6 +58,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The build directory of each module. The profiles quick and lint have their own. -->
     <build.folder>target</build.folder>
+    <!-- A module without documented types sets this to package. See the profile release. -->
+    <emptyJavadoc.phase>none</emptyJavadoc.phase>
 
     <agrona.version>2.6.0</agrona.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -68,6 +70,7 @@
     <error-prone.version>2.49.0</error-prone.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <h2.version>2.5.252</h2.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hikari.version>7.1.0</hikari.version>
     <jackson.version>2.22.4</jackson.version>
     <jackson3.version>3.1.8</jackson3.version>
@@ -77,6 +80,7 @@
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <kerby.version>2.1.2</kerby.version>
     <kotlin.version>2.2.21</kotlin.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <logback.version>1.6.6</logback.version>
@@ -156,6 +160,11 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-backup</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.sierra</groupId>
@@ -251,6 +260,16 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>org.apache.kerby</groupId>
+        <artifactId>kerby-asn1</artifactId>
+        <version>${kerby.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.jgroups</groupId>
         <artifactId>jgroups</artifactId>
         <version>${jgroups.version}</version>
@@ -264,6 +283,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-core</artifactId>
+        <version>${prometheus.version}</version>
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>
@@ -421,6 +445,7 @@
           <version>3.12.0</version>
           <configuration>
             <doclint>all,-missing</doclint>
+            <!-- For the client. In legacy mode, the plugin also needs an exclusion to pass the source path. -->
             <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
             <quiet>true</quiet>
             <additionalJOptions>
@@ -786,37 +811,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Deprecated classes have their own source root, and are part of the module's jar. -->
-      <id>compat-sources</id>
-      <activation>
-        <file>
-          <exists>${basedir}/src/compat/java</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>build-helper-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>compat-sources</id>
-                <goals>
-                  <goal>add-source</goal>
-                </goals>
-                <configuration>
-                  <sources>
-                    <source>src/compat/java</source>
-                  </sources>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- ./mvnw -Pcoverage verify: sierra-api-check, which depends on all modules, writes target/coverage. -->
+      <!-- ./mvnw -Pcoverage verify: sierra-system-tests writes the report to target/coverage. -->
       <id>coverage</id>
       <build>
         <plugins>
@@ -869,6 +864,26 @@
                 <goals>
                   <goal>jar</goal>
                 </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Maven Central requires a Javadoc jar for every module. -->
+                <id>empty-javadoc</id>
+                <phase>${emptyJavadoc.phase}</phase>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <excludes>
+                    <exclude>**</exclude>
+                  </excludes>
+                </configuration>
               </execution>
             </executions>
           </plugin>

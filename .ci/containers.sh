@@ -11,7 +11,7 @@
 #     || docker/make-base-image.sh JDK_DIRECTORY "$DEBIAN_MIRROR"
 #   docker build -f docker/Dockerfile -t sierradb .
 #   mkdir -p data     # docker makes it by itself, podman does not
-#   docker run -d -p 127.0.0.1:9090:9090 -v ./data:/app/data sierradb
+#   docker run -d -p 127.0.0.1:9090:9090 -v ./data:/app/data -e SIERRA_ACCESS_PROTECTED_MODE=false sierradb
 #
 # Testcontainers (the process goes on until it is ended by its id):
 #

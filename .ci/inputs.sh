@@ -38,7 +38,7 @@ check_system_tests() { # prefix of the names, profiles
   for module in "${modules[@]}"; do
     ! grep -rqs '^@ReadsManual' "$module/src/test" || readers+=("$module")
     case ${module#sierra-} in
-      protocol | storage | cluster) engine+=("$module") ;;
+      protocol | storage | backup | cluster) engine+=("$module") ;;
       server-common | groups | tools | server) server+=("$module") ;;
       system-tests) ;;
       *) libraries+=("$module") ;;

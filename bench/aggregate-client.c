@@ -1,18 +1,20 @@
 // The load generator of bench/run for loads and commands. It speaks RESP3 and PostgreSQL's extended
 // query protocol, and walks through each reply without copying it, so it costs every store the same.
 //
-//   aggregate-client [OPTIONS] resp|postgres PORT CLIENTS SECONDS VERSIONS EVENTS PAYLOAD_BYTES LOAD APPEND
+//   aggregate-client [OPTIONS] resp|postgres PORTS CLIENTS SECONDS VERSIONS EVENTS PAYLOAD_BYTES LOAD APPEND
 //   aggregate-client -o -f OPEN -s STREAMS rows EVENTS     prints the events of -f for PostgreSQL's COPY
 //
 // Each client repeats one operation on random streams that no other client uses: the statement LOAD,
 // which must return EVENTS payloads, and then APPEND. Either may be empty. In a statement, $1 is the
 // stream, $2 the first version to load, $3 the last version and $4 the next version. The file VERSIONS
 // has the next version of each stream as a 32-bit integer, and is updated after each append.
+// The clients are spread over PORTS, which is one port or several with commas between them.
 //
+//   -c COMMAND  sends this RESP command first on each connection
 //   -o          names the streams as in order-events.h; in APPEND, $5 is a payload and $6 is metadata
 //   -s STREAMS  uses only the first streams
 //   -n COUNT    ends after this many operations instead of after SECONDS
-//   -p COUNT    sends this many unconditional appends at once, and does not update VERSIONS
+//   -p COUNT    sends this many loads or unconditional appends at once, and does not update VERSIONS
 //   -r RATE     begins this many operations per second, and times each from the moment it is due
 //   -f OPEN     with -p, fills each stream with EVENTS events, interleaving OPEN streams at a time
 //   -w FILE     writes the id of every eighth appended event to the file
@@ -46,13 +48,13 @@ struct client {
   double started;
   int unread_values, payloads; // of the current reply
   size_t length, parsed;
-  char in[1 << 16];
+  char in[1 << 18];
 };
 
 static bool postgres, orders;
 static int parameters = 4, pipeline, open_streams, pace;
 static long begun, limit, id_count;
-static const char *ids;
+static const char *ids, *first_command;
 static FILE *id_output;
 static int client_count, stream_count, events, payload_bytes, *versions;
 static const char *statements[2];
@@ -192,6 +194,10 @@ static void open_client(struct client *client, int port) {
   if (!postgres) {
     put_resp("HELLO 3", NULL);
     call(client);
+    if (first_command) {
+      put_resp(first_command, NULL);
+      call(client);
+    }
     return;
   }
   char *startup = begin_message("");
@@ -284,7 +290,8 @@ static bool end_step(struct client *client) {
     if (id_output) write_ids(client);
     return true;
   }
-  if (client->payloads != events) errx(1, "loaded %d events, not %d", client->payloads, events);
+  int expected = events * client->in_flight;
+  if (client->payloads != expected) errx(1, "loaded %d events, not %d", client->payloads, expected);
   if (!*statements[APPEND]) return true;
   put_step(client, APPEND);
   flush(client);
@@ -310,8 +317,9 @@ static int start_timer(int poller) {
 }
 
 static void parse_options(int count, char **arguments) {
-  for (int option; (option = getopt(count, arguments, "+os:n:p:r:f:w:i:")) != -1;) {
+  for (int option; (option = getopt(count, arguments, "+oc:s:n:p:r:f:w:i:")) != -1;) {
     if (option == 'o') orders = true;
+    else if (option == 'c') first_command = optarg;
     else if (option == 's') stream_count = atoi(optarg);
     else if (option == 'n') limit = atol(optarg);
     else if (option == 'p') pipeline = atoi(optarg);
@@ -350,8 +358,10 @@ int main(int count, char **arguments) {
   if (strlen(arguments[8]) > MAX_STATEMENT || strlen(arguments[9]) > MAX_STATEMENT) errx(2, "statement too long");
 
   int poller = epoll_create1(0);
+  char *port = arguments[2];
   for (struct client *client = clients; client < clients + client_count; client++) {
-    open_client(client, atoi(arguments[2]));
+    open_client(client, strtol(port, &port, 10));
+    port = *port == ',' ? port + 1 : arguments[2];
     epoll_ctl(poller, EPOLL_CTL_ADD, client->socket, &(struct epoll_event){EPOLLIN, {.ptr = client}});
   }
   srandom(getpid());

@@ -35,7 +35,7 @@ def await_backup(cluster: LocalCluster) -> None:
 @contextmanager
 def following(cluster: LocalCluster, target: str, *flags: str) -> Iterator[subprocess.Popen[bytes]]:
     """Runs a backup that makes no base after the first."""
-    arguments = f"backup --address {HOST}:{cluster.port} --follow --fold-bytes 1000GB".split()
+    arguments = f"backup --address {HOST}:{cluster.port} --follow --keep-days 14 --fold-bytes 1000GB".split()
     command = [str(cluster.launcher), *arguments, target, *flags]
     with subprocess.Popen(command, cwd=cluster.directory, env=cluster.environment, stdout=subprocess.DEVNULL) as backup:
         try:

@@ -11,6 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import scale_out_capacity
+from current_reads import current_reads
 from feed import Connection
 from local_cluster import LocalCluster, checked, wait_until
 from stores import PAYLOAD, ROOT, extract, run
@@ -138,6 +139,7 @@ SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
     "idle": idle,
     "appends": appends,
     "three-nodes": three_nodes,
+    "current-reads": current_reads,
     **scale_out_capacity.SECTIONS,
 }
 

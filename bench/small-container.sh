@@ -58,7 +58,7 @@ for way in ${WAYS:-outside exec}; do
   rm -rf "$work/data"
   mkdir "$work/data"
   docker run --detach --name "$container" -m "$memory" --memory-swap "$memory" -p "127.0.0.1:$sierra_port:9090" \
-    -v "$work/data:/app/data" "$image" >/dev/null
+    -e SIERRA_ACCESS_PROTECTED_MODE=false -v "$work/data:/app/data" "$image" >/dev/null
   await_ping "$sierra_port" $$
   row "import, $way" "import_$way"
   stored=$(redis-cli -p "$sierra_port" ECOUNT | sed -n '/^events$/{n;p}')

@@ -1,5 +1,5 @@
 # docker build -f docker/Dockerfile -t sierradb .
-# docker run -p 9090:9090 -v ./data:/app/data sierradb
+# docker run -p 127.0.0.1:9090:9090 -v sierradb:/app/data -e SIERRA_ACCESS_PROTECTED_MODE=false sierradb
 # docker/README.md has more.
 
 ARG JDK_IMAGE=eclipse-temurin:25-jdk
@@ -24,7 +24,8 @@ FROM ${RUNTIME_IMAGE}
 # The fixed date gives the same /etc/shadow on every day.
 RUN groupadd --system --gid 999 sierradb \
  && SOURCE_DATE_EPOCH=1767225600 useradd --system --uid 999 --gid sierradb --home-dir /app --shell /usr/sbin/nologin sierradb \
- && install -d -o sierradb -g sierradb /app /app/data
+ && install -d -o sierradb -g sierradb /app \
+ && install -d -o sierradb -g sierradb -m 750 /app/data
 COPY --from=build /jre /opt/java
 COPY --from=build /sierradb /opt/sierradb
 COPY docker/entrypoint.sh docker/healthcheck.sh /usr/local/bin/
@@ -32,20 +33,18 @@ COPY docker/entrypoint.sh docker/healthcheck.sh /usr/local/bin/
 LABEL org.opencontainers.image.title="SierraDB" \
       org.opencontainers.image.description="A clustered event store that speaks the Redis protocol." \
       org.opencontainers.image.licenses="Apache-2.0"
-# Weaker than flags, so that what `docker run` is given adds to them. The health check reads the address. Who
-# reaches the container is decided by `docker run -p`, and from inside all clients seem to be elsewhere.
+# Weaker than flags, so that what `docker run` is given adds to them.
 ENV JAVA_HOME=/opt/java \
     PATH=/opt/java/bin:$PATH \
     LANG=C.UTF-8 \
-    SIERRA_DIR=/app/data \
-    SIERRA_NETWORK_CLIENT_ADDRESS=0.0.0.0:9090 \
-    SIERRA_ACCESS_PROTECTED_MODE=false
+    SIERRA_DIR=/app/data
 # --version makes the archive of classes. Here and not in the build, since it fits only the JVM and the
 # files that it was made with.
 RUN ln -s entrypoint.sh /usr/local/bin/sierradb \
  && /opt/sierradb/bin/sierradb --version \
  && test -s /opt/sierradb/sierra-server.jsa \
  && rm -rf /tmp/hsperfdata_root
+VOLUME /app/data
 WORKDIR /app
 EXPOSE 9090
 STOPSIGNAL SIGTERM

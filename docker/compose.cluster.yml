@@ -16,6 +16,8 @@ x-cluster: &cluster
   SIERRA_NODE_COUNT: 3
   SIERRA_NETWORK_PEERS: node-0:7000,node-1:7000,node-2:7000
   SIERRA_CLUSTER_INSECURE: "true"
+  # Before you publish the ports on other interfaces, replace this with SIERRA_ACCESS_PASSWORD.
+  SIERRA_ACCESS_PROTECTED_MODE: "false"
 
 services:
   node-0:

@@ -5,8 +5,11 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
+    environment:
+      # Before you publish the port on other interfaces, replace this with SIERRA_ACCESS_PASSWORD.
+      SIERRA_ACCESS_PROTECTED_MODE: "false"
     ports:
-      - "9090:9090"
+      - "127.0.0.1:9090:9090"
     volumes:
       - sierradb-data:/app/data
     restart: unless-stopped

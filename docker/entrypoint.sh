@@ -22,4 +22,5 @@ if [ "$(id -u)" = 0 ]; then
     --clear-groups --no-new-privs --inh-caps=-all --bounding-set=-all "$0" "$@"
 fi
 
+export SIERRA_JAVA_OPTS="-Dsierra.container=true ${SIERRA_JAVA_OPTS:-}"
 exec /opt/sierradb/bin/sierradb "$@"

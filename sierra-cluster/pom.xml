@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-cluster</artifactId>
   <name>SierraDB partitions and replication</name>
@@ -38,6 +38,11 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-backup</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

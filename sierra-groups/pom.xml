@@ -6,11 +6,17 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-groups</artifactId>
   <name>SierraDB consumer groups</name>
   <description>The consumer groups of EFEED and EPSUB: members, partition assignment, checkpoints, retries and parking. Parsing their commands and encoding their replies belongs in sierra-server.</description>
+
+  <properties>
+    <!-- The module has no documented type. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <emptyJavadoc.phase>package</emptyJavadoc.phase>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -34,17 +40,6 @@
 
   <build>
     <plugins>
-      <!-- Documents only the entry point, because embedding needs no type of this module. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
-          <sourceFileIncludes>
-            <include>io/sierra/server/groups/Groups.java</include>
-          </sourceFileIncludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-protocol</artifactId>
   <name>SierraDB protocol types</name>
@@ -24,4 +24,28 @@
       <artifactId>sierra-test-support</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
+          <sourceFileIncludes>
+            <include>io/sierra/protocol/event/NewEvent.java</include>
+            <include>io/sierra/protocol/id/EventId.java</include>
+            <include>io/sierra/protocol/id/PartitionKey.java</include>
+            <include>io/sierra/protocol/id/Partitioning.java</include>
+            <include>io/sierra/protocol/id/StreamId.java</include>
+            <include>io/sierra/protocol/reply/AppendResult.java</include>
+            <include>io/sierra/protocol/reply/AppendedEvent.java</include>
+            <include>io/sierra/protocol/reply/Failure.java</include>
+            <include>io/sierra/protocol/version/CurrentVersion.java</include>
+            <include>io/sierra/protocol/version/ExpectedVersion.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

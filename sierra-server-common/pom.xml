@@ -6,11 +6,17 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-server-common</artifactId>
   <name>SierraDB server common</name>
   <description>The code that the server, the consumer groups and the tools share: settings, RESP, TLS, INFO and text parsing. Commands and connections belong in sierra-server.</description>
+
+  <properties>
+    <!-- The module has no documented type. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <emptyJavadoc.phase>package</emptyJavadoc.phase>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -26,6 +32,16 @@
       <!-- TLS. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Private keys in the formats PKCS#1 and SEC1. -->
+      <groupId>org.apache.kerby</groupId>
+      <artifactId>kerby-asn1</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Command latencies. -->
+      <groupId>org.hdrhistogram</groupId>
+      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
@@ -48,17 +64,6 @@
 
   <build>
     <plugins>
-      <!-- Documents only the entry point, because embedding needs no type of this module. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
-          <sourceFileIncludes>
-            <include>io/sierra/server/config/SettingsLoader.java</include>
-          </sourceFileIncludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

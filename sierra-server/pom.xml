@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-server</artifactId>
   <name>SierraDB server</name>
@@ -87,6 +87,10 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.prometheus</groupId>
+      <artifactId>prometheus-metrics-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.prometheus</groupId>
@@ -193,7 +197,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- As files, because a system may have no place to unpack them to: see IoModel. -->
+            <!-- As files, because a system may have no place to unpack them to: see NettyTransport. -->
             <id>native-libraries</id>
             <phase>package</phase>
             <goals>

@@ -6,11 +6,11 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-storage</artifactId>
   <name>SierraDB storage engine</name>
-  <description>The storage engine: segments, indexes, erasure, backup and repair. The engine needs no server or network, so an application can embed it.</description>
+  <description>The storage engine: segments, indexes and erasure. The engine needs no server or network, so an application can embed it.</description>
 
   <properties>
     <tests.forks>2</tests.forks>
@@ -63,8 +63,6 @@
             <include>io/sierra/storage/EventStore.java</include>
             <include>io/sierra/storage/StoreOptions.java</include>
             <include>io/sierra/storage/SegmentCodec.java</include>
-            <include>io/sierra/storage/SyncPolicy.java</include>
-            <include>io/sierra/storage/WrongSettingException.java</include>
             <include>io/sierra/storage/bucket/EraseStatus.java</include>
             <include>io/sierra/storage/read/EventView.java</include>
             <include>io/sierra/storage/read/EventVisitor.java</include>

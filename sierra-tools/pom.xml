@@ -6,11 +6,17 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0</version>
   </parent>
   <artifactId>sierra-tools</artifactId>
   <name>SierraDB tools</name>
   <description>The subcommands of sierradb, such as backup, restore, import, export and cluster status. A tool works on files or as a client, and never depends on sierra-server.</description>
+
+  <properties>
+    <!-- The module has no documented type. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <emptyJavadoc.phase>package</emptyJavadoc.phase>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -19,6 +25,10 @@
     </dependency>
     <dependency>
       <!-- Export and import read the checkpoints of groups. -->
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-backup</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.sierra</groupId>
       <artifactId>sierra-groups</artifactId>
     </dependency>
@@ -47,10 +57,6 @@
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
       </exclusions>
@@ -63,17 +69,14 @@
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Unlike url-connection-client, it keeps the error of an upload that is rejected early. -->
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -88,17 +91,6 @@
 
   <build>
     <plugins>
-      <!-- Documents only the entry point, because embedding needs no type of this module. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
-          <sourceFileIncludes>
-            <include>io/sierra/server/cli/store/StoreCommands.java</include>
-          </sourceFileIncludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

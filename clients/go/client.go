@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 	"weak"
 
@@ -25,7 +26,8 @@ func New(client redis.Cmdable) *Store {
 		store.origin = client
 		return store
 	}
-	open := func(time.Duration) connection { return borrowedClient{client} }
+	borrowed := &borrowedClient{client: client}
+	open := func(time.Duration) connection { return borrowed }
 	return newStore(newCluster(0, &node{open: open}))
 }
 
@@ -94,16 +96,19 @@ func (r redirect) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPi
 }
 
 // A borrowedClient is a connection through a client whose settings the store cannot copy.
-type borrowedClient struct{ client redis.Cmdable }
+type borrowedClient struct {
+	client           redis.Cmdable
+	isVersionChecked atomic.Bool // once for the store, because the client hides its connections
+}
 
-func (b borrowedClient) roundTrip(ctx context.Context, commands []command) ([]any, error) {
+func (b *borrowedClient) roundTrip(ctx context.Context, commands []command) ([]any, error) {
 	type result struct {
 		replies []any
 		err     error
 	}
 	done := make(chan result, 1)
 	go func() { // go-redis ignores the context while it reads
-		replies, err := pipeline(ctx, b.client.Pipeline(), commands)
+		replies, err := b.send(ctx, commands)
 		done <- result{replies, err}
 	}()
 	select {
@@ -117,9 +122,19 @@ func (b borrowedClient) roundTrip(ctx context.Context, commands []command) ([]an
 	}
 }
 
-// guard assumes an old server, because each request may reach another server.
-func (borrowedClient) guard() *multiGuard { return &multiGuard{probed: true} }
+func (b *borrowedClient) send(ctx context.Context, commands []command) ([]any, error) {
+	if !b.isVersionChecked.Load() {
+		if err := checkServerVersion(ctx, b.client); err != nil {
+			return nil, unsent(convertError(err))
+		}
+		b.isVersionChecked.Store(true)
+	}
+	return pipeline(ctx, b.client.Pipeline(), commands)
+}
 
-func (borrowedClient) close() {}
+// guard remembers nothing, because each request may use another connection.
+func (*borrowedClient) guard() *multiGuard { return &multiGuard{} }
 
-func (borrowedClient) isClosed() bool { return false }
+func (*borrowedClient) close() {}
+
+func (*borrowedClient) isClosed() bool { return false }

@@ -26,9 +26,9 @@ type cluster struct {
 	nodes []*node
 	slots chan struct{} // has an element for each pooled connection in use
 
-	consistentScan, appendMany, divergenceCheck shortcut
-	turns                                       *turnQueues
-	snapshotWarnings                            sync.Map // has a key for each snapshotWarning that has been logged
+	appendMany, divergenceCheck shortcut
+	turns                       *turnQueues
+	snapshotWarnings            sync.Map // has a key for each snapshotWarning that has been logged
 
 	mu      sync.Mutex
 	current int // index into nodes

@@ -30,7 +30,7 @@ func (tx *Tx) storeWrites() (committed, error) {
 
 // fitsAppendMany reports whether the decision only appends to the one stream that it has read.
 func (tx *Tx) fitsAppendMany() bool {
-	if len(tx.reads) == 0 || tx.reads[0].key == "" || len(tx.writes) > maxEventsPerCommand {
+	if len(tx.reads) == 0 || tx.store.isInMemory || len(tx.writes) > maxEventsPerCommand {
 		return false
 	}
 	first := tx.reads[0]

@@ -65,6 +65,9 @@ func newSocket(settings *redis.Options, block time.Duration, gate *handshakeGate
 				return err
 			}
 		}
+		if err := checkServerVersion(ctx, conn); err != nil {
+			return err
+		}
 		s.multi = multiGuard{}
 		s.ready.Store(true)
 		s.leaveGate(nil)
@@ -199,6 +202,9 @@ func ranOutsideTransaction(results []*redis.Cmd) bool {
 }
 
 func convertError(err error) error {
+	if tooOld, ok := errors.AsType[*Error](err); ok { // from the handshake
+		return tooOld
+	}
 	if reply, ok := errors.AsType[redis.Error](err); ok {
 		return parseError(reply.Error())
 	}

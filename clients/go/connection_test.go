@@ -44,13 +44,14 @@ func startServer(t *testing.T, config *tls.Config, replies map[string]string) *f
 		address: listener.Addr().String(),
 		replies: map[string]string{
 			"HELLO":   "%0",
-			"INFO":    "+sierradb_version:0.7.0",
+			"INFO":    "+sierradb_version:0.10.0",
 			"EAPPEND": appendedRESP,
 			"EXEC":    "*2\r\n+OK\r\n" + appendedRESP,
 			"ESVER":   "_",
-			"ESLIFE":  "%3\r\n+begins\r\n:0\r\n+first_version\r\n_\r\n+last_version\r\n_",
-			"ESCAN":   "%2\r\n+has_more\r\n#f\r\n+events\r\n*0",
-			"EFEED":   "",
+			"ESCAN": "%6\r\n+has_more\r\n#f\r\n+events\r\n*0\r\n+begins\r\n:0\r\n" +
+				"+first_version\r\n_\r\n+last_version\r\n_\r\n+partition_key\r\n+key",
+			"EMAPPEND": "%3\r\n+events\r\n*1\r\n" + appendedRESP + "\r\n+partition_id\r\n:0\r\n+last_partition_sequence\r\n:0",
+			"EFEED":    "",
 		},
 		silenced:     make(chan struct{}, 100),
 		disconnected: make(chan struct{}, 100),
@@ -83,8 +84,6 @@ func (s *fakeServer) serve(conn net.Conn) {
 			s.hello.Store(strings.Join(words, " "))
 		}
 		switch reply, known := s.replies[name]; {
-		case words[len(words)-1] == "CONSISTENT":
-			fmt.Fprint(conn, "-", unknownOption, "\r\n")
 		case !known || words[len(words)-1] == "LEAVE":
 			fmt.Fprint(conn, "+OK\r\n")
 		case reply == "":
@@ -147,13 +146,32 @@ func (w *wiretap) roundTrips(action func()) int {
 }
 
 func TestRoundTrips(t *testing.T) {
-	for release, want := range map[string]int{"0.6.1": 3, "0.7.0": 2, "0.10.0-SNAPSHOT": 2, "1.0.0": 2} {
-		server := startServer(t, nil, map[string]string{"INFO": "+sierradb_version:" + release})
+	var tap wiretap
+	ctx, store := t.Context(), tap.connect(t, &redis.Options{Addr: startServer(t, nil, nil).address})
+	equal(t, tap.roundTrips(func() { must(store.Append(ctx, "a", Any, added)) }), 1)
+	equal(t, tap.roundTrips(func() { must(store.ReadMany(ctx, "a", "b")) }), 1)
+	equal(t, tap.roundTrips(func() { must(Decide(ctx, store, countAndAppend("a"))) }), 2)
+}
+
+func TestOlderServerIsRejectedWithoutARetry(t *testing.T) {
+	for _, version := range []string{"0.9.0", "0.9.12-SNAPSHOT", "0.2.0"} {
+		server := startServer(t, nil, map[string]string{"INFO": "+sierradb_version:" + version})
+		client := redis.NewClient(&redis.Options{Addr: server.address})
+		for _, store := range []*Store{New(client), New(struct{ *redis.Client }{client})} {
+			_, err := store.Append(t.Context(), "a", Any, added)
+			equal(t, err, error(&Error{"ERR",
+				"the server runs SierraDB " + version + ", which is too old: upgrade the server to 0.10.0 or later"}))
+		}
+	}
+}
+
+func TestNewerOrUnknownReleaseIsAccepted(t *testing.T) {
+	for _, info := range []string{
+		"+sierradb_version:0.10.0-SNAPSHOT", "+sierradb_version:1.0.0-rc.1", "+sierradb_version:dev", "-NOPERM no",
+	} {
 		var tap wiretap
-		ctx, store := t.Context(), tap.connect(t, &redis.Options{Addr: server.address})
-		equal(t, tap.roundTrips(func() { must(store.Append(ctx, "a", Any, added)) }), 1)
-		equal(t, tap.roundTrips(func() { must(store.ReadMany(ctx, "a", "b")) }), 1)
-		equal(t, tap.roundTrips(func() { must(Decide(ctx, store, countAndAppend("a"))) }), want)
+		store := tap.connect(t, &redis.Options{Addr: startServer(t, nil, map[string]string{"INFO": info}).address})
+		equal(t, tap.roundTrips(func() { must(store.Append(t.Context(), "a", Any, added)) }), 1)
 	}
 }
 
@@ -279,8 +297,9 @@ func TestStoreObeysTheHooksAndTheEndOfItsClient(t *testing.T) {
 func TestRejectedMultiSendsNoUncheckedWrites(t *testing.T) {
 	var tap wiretap
 	store := tap.connect(t, &redis.Options{Addr: startServer(t, nil, map[string]string{
-		"MULTI": "-NOPERM no",
-		"EXEC":  "-ERR EXEC without MULTI",
+		"MULTI":    "-NOPERM no",
+		"EMAPPEND": "-" + appendManyDenied,
+		"EXEC":     "-ERR EXEC without MULTI",
 	}).address})
 	_, err := store.Append(t.Context(), "a", Any, added, added)
 	equal(t, err, error(&Error{"NOPERM", "no"}))
@@ -288,15 +307,6 @@ func TestRejectedMultiSendsNoUncheckedWrites(t *testing.T) {
 
 	_, err = Decide(t.Context(), store, countAndAppend("a")) // this server executes the append anyway
 	equal(t, errorAs[*RetryTimeoutError](t, err).OutcomeUnknown, true)
-}
-
-func TestUserWithoutInfoNeedsNoEmptyTransaction(t *testing.T) {
-	for keyword, want := range map[string]int{"START": 2, "LATEST": 3} {
-		server := startServer(t, nil, map[string]string{"INFO": "-NOPERM no", "COMMAND": "%1\r\n+token\r\n+" + keyword})
-		var tap wiretap
-		store := tap.connect(t, &redis.Options{Addr: server.address})
-		equal(t, tap.roundTrips(func() { must(Decide(t.Context(), store, countAndAppend("a"))) }), want)
-	}
 }
 
 func TestOtherClientsCarryTheRequests(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Applications declare interfaces and unkeyed literals for the API of 0.7.0.
+// Applications declare interfaces and unkeyed literals for this API.
 var (
 	_ func(redis.Cmdable) *Store = New
 

@@ -58,7 +58,8 @@ func (d *expiryDetector) check(ctx context.Context, token string, page *Page) er
 	if len(withGaps) == 0 {
 		return nil
 	}
-	if err := d.refresh(ctx, withGaps); err != nil {
+	// Without the permission, no tombstone explains the gaps, and the error below names the permission.
+	if err := d.refresh(ctx, withGaps); err != nil && !hasCode(err, "NOPERM") {
 		return fmt.Errorf("reading %s to check for expired events, which AllowExpired skips: %w", tombstoneStream, err)
 	}
 
@@ -151,8 +152,10 @@ func (d *expiryDetector) scan(ctx context.Context, p *partitionExpiry, version i
 			return nil, err
 		}
 		var reply decoder
-		if page := reply.scanPage(version, replies[0], replies[1]); reply.err != nil || page.life.last >= version {
-			return toEvents(page.records), reply.err
+		reached := reply.version(reply.field(replies[0], "last_version"))
+		records := reply.records(reply.field(replies[1], "events"))
+		if reply.err != nil || reached >= version {
+			return toEvents(records), reply.err
 		}
 		if err := backOff(ctx, waits, errLagging); err != nil {
 			return nil, err

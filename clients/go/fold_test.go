@@ -53,6 +53,9 @@ func (c *callCounter) evolve(count int, _ Event) (int, error) {
 	return count + 1, nil
 }
 
+// optionalField returns an entry of a map, or nil.
+func optionalField(reply any, key string) any { return new(decoder).field(reply, key) }
+
 // snapshotNames returns the names of the events in the stream of snapshots.
 func (f fixture) snapshotNames() string {
 	key := optionalField(must(f.query(f.ctx, command{"ESCAN", f.stream, 0, 0, "CONSISTENT"}))[0], "partition_key")
@@ -99,9 +102,6 @@ func TestServerFoldEqualsAFullReplay(t *testing.T) {
 		f, random, version := newFixture(t), rand.New(rand.NewPCG(seed, 0)), 1
 		if seed%2 == 1 {
 			f.stream = "größe-" + newUUID()
-		}
-		if seed >= 2 {
-			f.cluster.consistentScan.suspend()
 		}
 		for step := range 60 {
 			switch random.IntN(14) {
@@ -234,9 +234,13 @@ func TestServerFoldErasesASnapshotOfErasedEvents(t *testing.T) {
 	f := newFixture(t)
 	f.fill(3)
 	must(f.fold(everyThree))
+	key := optionalField(must(f.query(f.ctx, command{"ESCAN", f.stream, 0, 0, "CONSISTENT"}))[0], "partition_key")
+	reply := must(f.query(f.ctx, command{"ESCAN", f.stream + "~", "-", "+", "PARTITION_KEY", key, "FIELDS", 2, "payload", "metadata"}))
+	snapshot := optionalField(reply[0], "events").([]any)[0].([]any)
 	f.call("EERASE", f.stream, 1, 2)
+	f.call("EAPPEND", f.stream+"~", "Snapshot", "PAYLOAD", snapshot[0], "METADATA", snapshot[1], "PARTITION_KEY", key)
 	equal(t, must(f.fold(everyThree)), must(f.replayed()))
-	equal(t, f.snapshotNames(), "$erased")
+	equal(t, f.snapshotNames(), "$erased $erased")
 }
 
 func TestServerConcurrentFoldsStoreOneSnapshot(t *testing.T) {

@@ -2,7 +2,6 @@ package sierradb
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -14,8 +13,6 @@ const (
 	desertedAfter = 10 * time.Minute
 )
 
-var errGroupNotListed = errors.New("ESUBS GROUPS does not list the group")
-
 // A group looks up the state of a consumer group without joining it.
 type group struct {
 	store *Store
@@ -23,8 +20,7 @@ type group struct {
 }
 
 type groupInfo struct {
-	filterVersion, members, maxDeliveries int64
-	backoffMillis                         any // nil before 0.7.0
+	filterVersion, members, maxDeliveries, backoffMillis int64
 }
 
 // info fails with NOTFOUND if the group does not exist.
@@ -32,9 +28,6 @@ func (g group) info(ctx context.Context) (groupInfo, error) {
 	lookups := session{store: g.store}
 	defer lookups.close()
 	replies, err := lookups.send(ctx, command{"EGROUP", g.name, "INFO"})
-	if hasCode(err, "INVALIDARG") || hasCode(err, "ERR") {
-		return g.listedInfo(ctx, &lookups)
-	}
 	if err != nil {
 		return groupInfo{}, err
 	}
@@ -43,41 +36,9 @@ func (g group) info(ctx context.Context) (groupInfo, error) {
 		filterVersion: d.integer(d.field(replies[0], "filter_version")),
 		members:       d.integer(d.field(replies[0], "members")),
 		maxDeliveries: d.integer(d.field(replies[0], "max_deliveries")),
-		backoffMillis: d.field(replies[0], "backoff"),
+		backoffMillis: d.integer(d.field(replies[0], "backoff")),
 	}
 	return info, d.err
-}
-
-// listedInfo asks a server before 0.9.0. Its list can omit groups, so the list cannot prove that a group is gone.
-func (g group) listedInfo(ctx context.Context, lookups *session) (groupInfo, error) {
-	if err := g.checkExists(ctx, lookups); err != nil {
-		return groupInfo{}, err
-	}
-	replies, err := lookups.send(ctx, command{"ESUBS", "GROUPS"})
-	if err != nil {
-		return groupInfo{}, err
-	}
-	var d decoder
-	for _, entry := range d.array(replies[0]) {
-		if d.field(entry, "group") == g.name {
-			limit, _ := optionalField(entry, "max_deliveries").(int64)
-			info := groupInfo{
-				filterVersion: d.integer(d.field(d.field(entry, "filter"), "version")),
-				members:       int64(len(d.array(d.field(entry, "members")))),
-				maxDeliveries: limit,
-				backoffMillis: optionalField(entry, "backoff"),
-			}
-			return info, d.err
-		}
-	}
-	return groupInfo{}, errGroupNotListed
-}
-
-// checkExists fails with NOTFOUND if the group does not exist. It needs no permission that a member lacks.
-func (g group) checkExists(ctx context.Context, via *session) error {
-	unknownMember := newUUID()
-	_, err := via.send(ctx, command{"EGROUP", g.name, "EXTEND", unknownMember, 1})
-	return err
 }
 
 // checkDeliveryLimit warns if a worker asks for a limit that the group does not have.
@@ -92,10 +53,8 @@ func (g group) checkDeliveryLimit(ctx context.Context, wanted int) {
 	if err != nil || info.maxDeliveries == int64(wanted) {
 		return
 	}
-	remedy := fmt.Sprintf("EGROUP %s MAXDELIVERIES %d", g.name, wanted)
-	if info.backoffMillis != nil { // the command resets an omitted BACKOFF
-		remedy += fmt.Sprint(" BACKOFF ", info.backoffMillis)
-	}
+	// The command resets an omitted BACKOFF.
+	remedy := fmt.Sprintf("EGROUP %s MAXDELIVERIES %d BACKOFF %d", g.name, wanted, info.backoffMillis)
 	slog.WarnContext(ctx, "sierradb: the group keeps its own delivery limit; to change the limit, run "+remedy,
 		"group", g.name, "group_limit", info.maxDeliveries, "worker_limit", wanted)
 }

@@ -70,5 +70,5 @@ func TestServerReportsANewerFilter(t *testing.T) {
 	f.call("EFEED", "GROUP", old.group.name, "new", "STREAMPREFIX", f.stream, "FILTERVERSION", 3, "MAXDELIVERIES", 5)
 	_, err = old.poll(f.ctx, settlement{})
 	errorIs(t, err, errSuperseded)
-	equal(t, must(old.group.info(f.ctx)), groupInfo{3, 1, 5, int64(1000)})
+	equal(t, must(old.group.info(f.ctx)), groupInfo{3, 1, 5, 1000})
 }

@@ -16,9 +16,6 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 )
 
-// unknownOption is the reply of 0.8.0 to a consistent scan.
-const unknownOption = "INVALIDARG unexpected string: expected FORMAT or end of input, but got 'CONSISTENT'"
-
 var added = NewEvent{Name: "Added", Data: 1}
 
 func TestMain(m *testing.M) {
@@ -114,7 +111,7 @@ func (c *scriptedConnection) roundTrip(ctx context.Context, commands []command) 
 	return c.script(ctx, textOf(commands))
 }
 
-func (c *scriptedConnection) guard() *multiGuard { return &multiGuard{true, true, true} }
+func (c *scriptedConnection) guard() *multiGuard { return &multiGuard{accepted: true} }
 
 func (c *scriptedConnection) close() { c.closed.Store(true) }
 

@@ -37,7 +37,7 @@ func selectLast(stream string, count int) (selection, error) {
 	return selection{stream: stream, last: int64(count)}, nil
 }
 
-// A lifespan holds the versions that ESLIFE or a consistent scan reports.
+// A lifespan holds the versions that a consistent scan reports.
 type lifespan struct {
 	begins int64 // the first version since the stream was last deleted
 	first  int64 // the oldest remaining version, or Empty
@@ -46,13 +46,13 @@ type lifespan struct {
 
 // A history holds the selected events of a stream up to a version. An update reads only the events that are new.
 //
-// A scan without CONSISTENT can be stale, so an update scans until the node has reached the leader's version.
+// A node can lack the last event after a data loss or a restore. An update then waits, and tries the next node.
 type history struct {
 	selection
 	records []record
 	version int64
 	life    lifespan
-	key     string  // the partition key, if the last page has reported it
+	key     string  // the partition key
 	next    int64   // the version at which the scan continues
 	anchor  *record // the last record of the previous update
 	scanned bool    // whether any page has arrived

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -23,8 +22,7 @@ const (
 )
 
 var (
-	errHoldRefused = errors.New("a node does not support HOLD")
-	errSuperseded  = errors.New("the group has a newer filter version")
+	errSuperseded = errors.New("the group has a newer filter version")
 
 	// filterConflict finds the group's version in the reply to a poll with another filter.
 	filterConflict = regexp.MustCompile(`^ERR (?s:.*) FILTERVERSION above (\d+)$`)
@@ -37,17 +35,15 @@ type member struct {
 	polls      session
 	extensions session
 
-	initialLimit int // the delivery limit that the polls carry, or 0
 	mayBeInGroup bool
 }
 
 func newMember(store *Store, name string, options WorkOptions) *member {
 	return &member{
-		group:        group{store: store, name: name},
-		options:      options,
-		polls:        session{store: store, outlivesStore: true},
-		extensions:   session{store: store, outlivesStore: true},
-		initialLimit: options.MaxDeliveries,
+		group:      group{store: store, name: name},
+		options:    options,
+		polls:      session{store: store, outlivesStore: true},
+		extensions: session{store: store, outlivesStore: true},
 	}
 }
 
@@ -75,31 +71,15 @@ func (m *member) leave(ctx context.Context, last settlement) {
 	}
 }
 
-// poll sends a poll, and repeats it without the options that a server before 0.8.0 refuses.
+// poll settles the previous page and asks for the next.
 func (m *member) poll(ctx context.Context, previous settlement, extra ...any) ([]any, error) {
 	m.mayBeInGroup = true
-	canRelease := slices.ContainsFunc(previous.rejections, rejection.isRelease)
-	for {
-		replies, err := m.polls.send(ctx, append(m.pollCommand(previous, canRelease), extra...))
-		switch {
-		case err == nil:
-			return replies, nil
-		case len(previous.holds) > 0 && refusesOption(err, "HOLD"): // first, because this reply lists the other options
-			return nil, errHoldRefused
-		case canRelease && refusesOption(err, "RELEASE"):
-			canRelease = false
-		case m.initialLimit != 0 && refusesOption(err, "MAXDELIVERIES"):
-			if err := m.createGroupIfMissing(ctx); err != nil {
-				return nil, err
-			}
-			m.initialLimit = 0
-		case m.isSupersededBy(err):
-			m.mayBeInGroup = false
-			return nil, errSuperseded
-		default:
-			return nil, err
-		}
+	replies, err := m.polls.send(ctx, append(m.pollCommand(previous), extra...))
+	if err != nil && m.isSupersededBy(err) {
+		m.mayBeInGroup = false
+		return nil, errSuperseded
 	}
+	return replies, err
 }
 
 // isSupersededBy returns false for another filter of the same version, which is a mistake of the application.
@@ -112,24 +92,10 @@ func (m *member) isSupersededBy(reply error) bool {
 	return err == nil && version > int64(m.options.Filter.Version)
 }
 
-// createGroupIfMissing sets the delivery limit of a new group on a server before 0.8.0.
-func (m *member) createGroupIfMissing(ctx context.Context) error {
-	err := m.group.checkExists(ctx, &m.polls)
-	if hasCode(err, "NOTFOUND") {
-		_, err = m.polls.send(ctx, command{"EGROUP", m.group.name, "MAXDELIVERIES", m.initialLimit})
-	}
-	return err
-}
-
-func refusesOption(err error, option string) bool {
-	reply, ok := errors.AsType[*Error](err)
-	return ok && (reply.Code == "INVALIDARG" || reply.Code == "TRYAGAIN") && strings.Contains(reply.Message, option)
-}
-
-func (m *member) pollCommand(previous settlement, canRelease bool) command {
-	words := append(command{"EFEED", "GROUP", m.group.name, m.options.Name}, previous.arguments(canRelease)...)
-	if m.initialLimit != 0 {
-		words = append(words, "MAXDELIVERIES", m.initialLimit)
+func (m *member) pollCommand(previous settlement) command {
+	words := append(command{"EFEED", "GROUP", m.group.name, m.options.Name}, previous.arguments()...)
+	if m.options.MaxDeliveries != 0 {
+		words = append(words, "MAXDELIVERIES", m.options.MaxDeliveries)
 	}
 	words = append(words, "COUNT", max(workPageSize, m.options.Concurrency))
 	block := pollBlock

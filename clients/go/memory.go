@@ -35,9 +35,7 @@ func (c memoryConnection) roundTrip(_ context.Context, commands []command) ([]an
 	return replies, nil
 }
 
-func (memoryConnection) guard() *multiGuard {
-	return &multiGuard{probed: true, modern: true, accepted: true}
-}
+func (memoryConnection) guard() *multiGuard { return &multiGuard{accepted: true} }
 
 func (memoryConnection) close() {}
 

@@ -38,9 +38,6 @@ func (d *decoder) field(reply any, key string) any {
 	return nil
 }
 
-// optionalField returns an entry of a map, or nil.
-func optionalField(reply any, key string) any { return new(decoder).field(reply, key) }
-
 func (d *decoder) array(reply any) []any {
 	elements, ok := reply.([]any)
 	if !ok {

@@ -144,13 +144,18 @@ func (s *Store) attempt(ctx context.Context, n *node, conn connection, commands 
 func exchange(ctx context.Context, conn connection, commands []command) ([]any, error) {
 	if commands[0][0] == "MULTI" {
 		if err := conn.guard().prepare(ctx, conn, commands); err != nil {
-			if lost, ok := err.(*connectionError); ok {
-				lost.sent = false // the transaction itself has not been sent
-			}
-			return nil, err
+			return nil, unsent(err)
 		}
 	}
 	return conn.roundTrip(ctx, commands)
+}
+
+// unsent marks the error of a step that precedes a request, so that the request's outcome does not count as unknown.
+func unsent(err error) error {
+	if lost, ok := err.(*connectionError); ok {
+		lost.sent = false
+	}
+	return err
 }
 
 // A session is a consumer's own connection, outside the pool. It stays with its node until that node fails or is silent,

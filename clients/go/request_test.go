@@ -162,18 +162,15 @@ func TestBriefCancellationsDoNotCountAsSilence(t *testing.T) {
 	})
 }
 
-func TestReadLeavesALaggingNode(t *testing.T) {
-	replica := func(last any, rows ...any) script {
-		return func(_ context.Context, request string) ([]any, error) {
-			if strings.Contains(request, "CONSISTENT") {
-				return nil, parseError(unknownOption)
-			}
-			life := []any{"begins", int64(0), "first_version", last, "last_version", last}
-			return []any{int64(0), life, []any{"has_more", false, "events", rows}}, nil
+func TestReadLeavesANodeThatLacksTheLastEvent(t *testing.T) {
+	replica := func(rows ...any) script {
+		return func(context.Context, string) ([]any, error) {
+			life := []any{"begins", int64(0), "first_version", int64(0), "last_version", int64(0)}
+			return []any{append(life, "partition_key", "key", "has_more", false, "events", rows)}, nil
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		store := scriptedStore(replica(nil), replica(int64(0), row("a", 0)))
+		store := scriptedStore(replica(), replica(row("a", 0)))
 		equal(t, len(must(store.Read(within(t, 3*time.Second), "a"))), 1)
 	})
 }

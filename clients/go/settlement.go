@@ -14,11 +14,11 @@ type settlement struct {
 	holds      []streamKey // the streams that the group must neither deliver nor move
 }
 
-func (s settlement) arguments(canRelease bool) command {
+func (s settlement) arguments() command {
 	words := command{"ACK", s.token}
 	for _, r := range s.rejections {
 		words = append(words, "REJECT", r.partition, r.sequence)
-		words = append(words, r.arguments(canRelease)...)
+		words = append(words, r.arguments()...)
 	}
 	for _, held := range s.holds {
 		words = append(words, "HOLD", held.partition, held.stream)
@@ -36,15 +36,10 @@ func rejectionOf(event Event, failure error) rejection {
 	return rejection{partition: event.Partition, sequence: event.Sequence, failure: failure}
 }
 
-func (r rejection) isRelease() bool { return r.failure == nil }
-
 // arguments returns the reason and the option of REJECT.
-func (r rejection) arguments(canRelease bool) command {
-	if r.isRelease() {
-		if canRelease {
-			return command{"", "RELEASE"}
-		}
-		return command{"the worker has returned the event", "DELAY", 1}
+func (r rejection) arguments() command {
+	if r.failure == nil {
+		return command{"", "RELEASE"}
 	}
 	words := command{fmt.Sprintf("%.*s", maxReasonRunes, r.failure)}
 	if chosen, ok := errors.AsType[*redeliveryError](r.failure); ok {

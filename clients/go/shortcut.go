@@ -8,7 +8,7 @@ import (
 const shortcutSuspension = time.Minute
 
 // A shortcut is a command that the client can do without, and is suspended if the server rejects it. A suspension
-// expires, because releases and permissions change.
+// expires, because permissions change.
 type shortcut struct{ suspendedAt atomic.Pointer[time.Time] }
 
 func (s *shortcut) isAvailable() bool {

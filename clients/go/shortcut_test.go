@@ -34,8 +34,6 @@ func (n *decisionNode) answer(_ context.Context, request string) ([]any, error) 
 	switch name {
 	case "ESCAN":
 		return []any{page}, nil
-	case "ESVER":
-		return []any{int64(0), page, page}, nil
 	case "EMAPPEND":
 		return []any{[]any{"events", appendReply(), "partition_id", int64(0), "last_partition_sequence", int64(0)}}, nil
 	default:
@@ -68,15 +66,15 @@ func TestOtherDecisionsUseATransaction(t *testing.T) {
 	}
 }
 
-func TestFailoverToAnOldNodeFallsBackForAWhile(t *testing.T) {
+func TestDeniedAppendManyIsSuspendedForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := decisionNode{failures: map[string][]string{"ESCAN": {unknownOption}}}
-		store := scriptedStore(failing(parseError("TRYAGAIN")), n.answer)
+		n := decisionNode{failures: map[string][]string{"EMAPPEND": {appendManyDenied}}}
+		store := scriptedStore(n.answer)
 		for range 3 {
 			equal(t, must(Decide(t.Context(), store, countAndAppend("a"))), 1)
 			time.Sleep(shortcutSuspension / 2)
 		}
-		equal(t, n.names, []string{"ESCAN", "ESVER", "MULTI", "ESVER", "MULTI", "ESCAN", "EMAPPEND"})
+		equal(t, n.names, []string{"ESCAN", "EMAPPEND", "MULTI", "ESCAN", "MULTI", "ESCAN", "EMAPPEND"})
 	})
 }
 

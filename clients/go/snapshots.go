@@ -100,11 +100,6 @@ func withSnapshotTimeout(ctx context.Context) (context.Context, context.CancelFu
 func (c *snapshotCache[S]) find(ctx context.Context) (*snapshot[S], error) {
 	ctx, cancel := withSnapshotTimeout(ctx)
 	defer cancel()
-	if c.key == "" { // only a consistent scan reports the key
-		if err := c.loadKey(ctx); err != nil {
-			return nil, err
-		}
-	}
 	var from any = "+"
 	for examined, count := 0, 1; count > 0; count = maxSnapshotsExamined - examined {
 		words := command{"ESCAN", c.stream, from, "-", "PARTITION_KEY", c.key, "COUNT", count}

@@ -19,7 +19,7 @@ const (
 // systemRecords holds the names of the server's records, by stream id or by a prefix that ends with a hyphen.
 var systemRecords = map[string][]string{
 	tombstoneStream: {streamErased, streamTrimmed, prefixExpired},
-	"$users":        {"UserSet", "UserDeleted"},
+	"$users":        {"UserSet", "UserDeleted", "LoginRequired", "LoginWaived"},
 	"$retention":    {"RuleSet", "RuleRemoved", "RetentionEnabled", "GoneCounted"},
 	"$group-":       {"GroupChanged", "GroupDeleted"},
 	"$processor-":   {"ProcessorChanged"},

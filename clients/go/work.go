@@ -24,7 +24,9 @@ type Start struct{ arguments command }
 func FromLatest() Start { return Start{command{"FROM", "LATEST"}} }
 
 // FromTime starts at each partition's first event at or after a time.
-func FromTime(t time.Time) Start { return Start{command{"FROM", "TIME", max(0, t.UnixMilli())}} }
+func FromTime(t time.Time) Start {
+	return Start{command{"FROM", "TIME", t.UTC().Format(time.RFC3339Nano)}}
+}
 
 // WorkOptions holds the optional settings of [Store.WorkWith].
 type WorkOptions struct {

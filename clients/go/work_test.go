@@ -23,9 +23,8 @@ func taking(duration time.Duration) func(context.Context, Event) error {
 
 // A fakeGroup delivers one page, and records its settlement.
 type fakeGroup struct {
-	streams  string            // one letter for each event
-	refusals map[string]string // the error reply for an option
-	removed  bool
+	streams string // one letter for each event
+	removed bool
 
 	firstPoll    string
 	rejections   string
@@ -39,11 +38,6 @@ func (g *fakeGroup) work(t *testing.T, options WorkOptions, handler func(context
 	synctest.Test(t, func(t *testing.T) {
 		start, settled := time.Now(), false
 		store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
-			for option, reply := range g.refusals {
-				if strings.Contains(request, option) {
-					return nil, parseError(reply)
-				}
-			}
 			if strings.Contains(request, "EXTEND") {
 				return g.extend(), nil
 			}
@@ -123,14 +117,6 @@ func TestSlowPageIsSettledEarly(t *testing.T) {
 	equal(t, group.settledAfter, 6*time.Second)
 }
 
-func TestRefusedReleaseBecomesADelay(t *testing.T) {
-	for _, refusal := range []string{"INVALIDARG got 'RELEASE'", "TRYAGAIN RELEASE needs support from every node"} {
-		group := fakeGroup{streams: "ab", refusals: map[string]string{"RELEASE": refusal}}
-		group.work(t, WorkOptions{}, taking(pageBudget))
-		equal(t, group.rejections, "REJECT 0 1 the worker has returned the event DELAY 1")
-	}
-}
-
 func TestRemovedMemberAbandonsItsPage(t *testing.T) {
 	group := fakeGroup{streams: "aaa", removed: true}
 	group.work(t, WorkOptions{}, taking(2*time.Second))
@@ -170,10 +156,10 @@ func TestOptionsOfANewGroup(t *testing.T) {
 	current.work(t, options, succeed)
 	contains(t, current.firstPoll, "MAXDELIVERIES 5 COUNT 100 FROM LATEST")
 
-	old := fakeGroup{refusals: map[string]string{"MAXDELIVERIES": "INVALIDARG got 'MAXDELIVERIES'"}}
-	old.work(t, options, succeed)
+	other := fakeGroup{}
+	other.work(t, options, succeed)
 
-	if name := strings.Fields(old.firstPoll)[3]; strings.Contains(current.firstPoll, name) {
+	if name := strings.Fields(other.firstPoll)[3]; strings.Contains(current.firstPoll, name) {
 		t.Errorf("two workers have the name %s", name)
 	}
 }
@@ -211,14 +197,6 @@ func TestDelayWithoutAUnitRejectsOnlyItsEvent(t *testing.T) {
 	group := fakeGroup{streams: "a"}
 	group.work(t, WorkOptions{}, func(context.Context, Event) error { return Delay(30, errors.New("busy")) })
 	equal(t, group.rejections, "REJECT 0 0 INVALIDARG Delay got 30ns: for seconds, pass 30*time.Second (the reason was: busy)")
-}
-
-func TestRefusedHoldWaitsForThePage(t *testing.T) {
-	refusal := "INVALIDARG expected MAXDELIVERIES or COUNT, but got 'HOLD'"
-	group := fakeGroup{streams: "aa", refusals: map[string]string{"HOLD": refusal}}
-	group.work(t, WorkOptions{Concurrency: 2, MaxDeliveries: 5}, taking(2*time.Second))
-	equal(t, group.rejections, "MAXDELIVERIES 5") // no rejection, and the limit is not taken for refused
-	equal(t, group.settledAfter, 4*time.Second)
 }
 
 func TestStoppingWorkerAcknowledgesAroundAHangingHandler(t *testing.T) {

@@ -19,10 +19,9 @@ const (
 
 // A worker alternates between polling as a member and handling the page.
 type worker struct {
-	member      *member
-	pool        *handlerPool
-	batch       *batch // the page that the next poll settles
-	holdSupport shortcut
+	member *member
+	pool   *handlerPool
+	batch  *batch // the page that the next poll settles
 }
 
 func newWorker(m *member, pool *handlerPool) *worker {
@@ -40,8 +39,6 @@ func (w *worker) run(ctx context.Context) error {
 		switch {
 		case err == nil:
 			checkLimit()
-		case errors.Is(err, errHoldRefused): // the poll has had no effect, so the page continues
-			w.holdSupport.suspend()
 		case errors.Is(err, errSuperseded):
 			w.batch = newBatch(w.pool, &Page{})
 			w.member.group.awaitRollback(ctx, w.member.options.Filter.Version)
@@ -51,7 +48,7 @@ func (w *worker) run(ctx context.Context) error {
 		default:
 			return err
 		}
-		w.runBatch(ctx, w.holdSupport.isAvailable())
+		w.runBatch(ctx, true)
 	}
 }
 

@@ -3,7 +3,6 @@ package sierradb
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -129,9 +128,6 @@ func TestServerWorkerLeavesWhenItsClientIsClosed(t *testing.T) {
 
 func TestServerHangingHandlerHoldsOnlyItsStream(t *testing.T) {
 	f := newFixture(t)
-	if !strings.Contains(fmt.Sprint(must(f.query(f.ctx, command{"COMMAND", "DOCS", "EFEED"}))), "HOLD") {
-		t.Skip("needs a server with HOLD")
-	}
 	f.fill(2)
 	ctx, stop := context.WithCancel(f.ctx)
 	defer stop()

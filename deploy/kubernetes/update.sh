@@ -36,7 +36,7 @@ complete_rollout() {
 
 # Waits up to ten minutes. Selects another outdated pod if that pod has an offline replica, and so has to go first.
 await_safe_restart() {
-  # An updated pod is asked if possible, because older versions overlook offline replicas.
+  # An updated pod is asked if possible, because its release decides when a restart is safe.
   updated=$(echo "$pods" | awk -v revision="$revision" '$2 == revision { print $1; exit }')
   verdict=$(kubectl "$@" exec "${updated:-$pod}" -- sierradb cluster status --wait=15 2>/dev/null) && return
   node=$(echo "$verdict" | sed -n '$s/.*; node \([0-9]*\) itself can be restarted$/\1/p')

@@ -174,17 +174,17 @@ tests:
   - name: a continuous backup stops
     interval: 1m
     input_series:
-      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="a"}', values: "0+60x60 3600x120"}
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", instance="a", kind="continuous"}', values: "0+60x60 3600x120"}
       - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="b"}', values: "0x180"}
     alert_rule_test:
       - {eval_time: 64m, alertname: SierraDBRecoveryPointOld}
       - eval_time: 3h
         alertname: SierraDBRecoveryPointOld
         exp_alerts:
-          - exp_labels: {severity: critical, job: sierradb}
+          - exp_labels: {severity: critical, job: sierradb, kind: continuous}
             exp_annotations:
               summary: "The recovery point of the continuous backup is 2h 0m 0s old"
-              description: "Newer events are not backed up. Check the output of `sierradb backup --follow`."
+              description: "Newer events are not backed up. Check the output of `sierradb backup --follow`. If you no longer make this backup, run ECUT RETIRE continuous."
 
   - name: neither another kind, another cluster nor a lost disk hides a stopped backup
     interval: 1m

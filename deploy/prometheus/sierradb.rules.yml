@@ -45,7 +45,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader"
-          description: "These partitions reject appends. Run `sierradb cluster status` to list them and the nodes that they need."
+          description: "These partitions reject appends and reads. Run `sierradb cluster status` to list them and the nodes that they need."
 
       - alert: SierraDBNotWritable
         expr: sierradb_bucket_writable == 0
@@ -190,7 +190,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Clients of {{ $labels.instance }} use over 90% of limits.memory_bytes"
-          description: "At the limit, the server closes connections that need more memory. CLIENT LIST shows clients that do not read their replies."
+          description: "The server rejects large commands and replies with MAILBOXFULL. CLIENT LIST shows clients that do not read their replies."
 
       - alert: SierraDBIndexes
         expr: sierradb_index_failing == 1
@@ -222,7 +222,7 @@ groups:
           or sierradb_backup_retired_timestamp_seconds <= time())
           and on (job, namespace, cluster) last_over_time(sierradb_last_backup_timestamp_seconds[7d])
 
-      # The last clause covers a store whose kinds are all retired, and releases before 0.8.0, which report no kinds.
+      # The last clause covers a store whose kinds are all retired.
       - alert: SierraDBBackupOld
         expr: >-
           time() - kind:sierradb_backup_timestamp_seconds:max{kind!="continuous"} > 26 * 3600
@@ -235,22 +235,16 @@ groups:
           summary: "The last successful {{ with $labels.kind }}--{{ . }} {{ end }}backup is {{ $value | humanizeDuration }} old"
           description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output.{{ with $labels.kind }} If you no longer make this backup, run ECUT RETIRE {{ . }}.{{ end }}"
 
-      # The second half covers releases before 0.8.0: a time that changed 20 times in half an hour identifies a continuous backup.
       - alert: SierraDBRecoveryPointOld
         expr: >-
           time() - kind:sierradb_backup_timestamp_seconds:max{kind="continuous"} > 300
           unless kind:sierradb_backup_timestamp_seconds:max <= kind:sierradb_backup_retired_timestamp_seconds:max
           unless time() - kind:sierradb_backup_timestamp_seconds:max - 300
           <= on (job, namespace, cluster) group_left () max by (job, namespace, cluster) (last_over_time(sierradb_backup_interval_seconds[1h]))
-          or
-          time() - max by (job, namespace, cluster) (last_over_time(sierradb_last_backup_timestamp_seconds[27h])) > 300
-          and max by (job, namespace, cluster) (max_over_time(changes(sierradb_last_backup_timestamp_seconds[30m])[27h:5m])) >= 20
-          unless on (job, namespace, cluster) kind:sierradb_backup_timestamp_seconds:max{kind="continuous"}
-          unless on (job, namespace, cluster) kind:sierradb_backup_retired_timestamp_seconds:max{kind="continuous"}
         labels: {severity: critical}
         annotations:
           summary: "The recovery point of the continuous backup is {{ $value | humanizeDuration }} old"
-          description: "Newer events are not backed up. Check the output of `sierradb backup --follow`.{{ with $labels.kind }} If you no longer make this backup, run ECUT RETIRE {{ . }}.{{ end }}"
+          description: "Newer events are not backed up. Check the output of `sierradb backup --follow`. If you no longer make this backup, run ECUT RETIRE continuous."
 
       - alert: SierraDBNoBackup
         expr: max by (job, namespace, cluster) (sierradb_last_backup_timestamp_seconds) == 0

@@ -165,12 +165,21 @@ func parseWrite(c command, now time.Time) (write, error) {
 	}
 }
 
+// Event names that the server takes for a misplaced argument.
+var (
+	jsonName   = regexp.MustCompile(`(?s)^\s*(\{\s*(["']|\}$)|\[\s*([{\["']|\]$|\d.*\]$)|".*"$)|^\{.*:.*\}$`)
+	optionName = regexp.MustCompile(
+		`^(EXPECTED_VERSION|EVENT_ID|PARTITION_KEY|IF_EXISTS)($|[= ])|^(PAYLOAD|METADATA|TIMESTAMP)=`)
+)
+
 func checkName(name string) error {
 	switch {
 	case !utf8.ValidString(name):
 		return invalid("expected event name, but got bytes that are not valid UTF-8")
 	case len(name) > maxNameBytes:
 		return invalid("event name must be at most %d bytes in length, but got %d", maxNameBytes, len(name))
+	case jsonName.MatchString(name) || optionName.MatchString(name):
+		return invalid("the event name is missing, because '%s' looks like a JSON payload or an option", name)
 	default:
 		return nil
 	}

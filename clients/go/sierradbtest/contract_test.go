@@ -153,6 +153,7 @@ func TestValidation(t *testing.T) {
 		}
 		for _, event := range []sierradb.NewEvent{
 			{Name: strings.Repeat("ö", 128)}, {Name: "\xff"}, {ID: "7"}, {ID: "-" + withID(added, 0).ID},
+			{Name: `{"total":12}`}, {Name: "EXPECTED_VERSION"},
 		} {
 			f.equal(f.append(f.stream, added, event), "INVALIDARG")
 		}

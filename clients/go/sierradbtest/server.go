@@ -134,7 +134,7 @@ func (s *server) scan(c command) any {
 		"begins":        int64(0),
 		"first_version": versionReply(min(0, version)),
 		"last_version":  versionReply(version),
-		"partition_key": nil, // without the key, the client commits with MULTI instead of EMAPPEND
+		"partition_key": c.stream.key,
 	}
 }
 

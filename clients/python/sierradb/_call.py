@@ -31,7 +31,6 @@ class Call:
 
     def __init__(self, pool: Pool, deadline: Deadline, *, is_consumer: bool = False) -> None:
         pool.adopt()
-        self.consistent_scan = pool.consistent_scan
         self.append_many = pool.append_many
         self.tracing = pool.tracing
         self.turns = pool.turns
@@ -139,8 +138,8 @@ class Call:
         return replies
 
     async def _write(self, connection: Connection, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
-        if connection.needs_multi_probe and commands[0] == MULTI:
-            _checked(await connection.exchange([MULTI, EXEC], deadline))
+        if commands[0] == MULTI:
+            await _guard_multi(connection, commands, deadline)
         self._unresolved_writes += 1
         try:
             return _checked(await connection.exchange(commands, deadline))
@@ -161,6 +160,17 @@ class Call:
 
     def _timeout(self, cause: object) -> RetryTimeoutError:
         return RetryTimeoutError(cause, outcome_unknown=self._unresolved_writes > 0)
+
+
+async def _guard_multi(connection: Connection, transaction: Sequence[Command], deadline: Deadline) -> None:
+    """Keeps a server that rejects MULTI from executing the pipelined writes one by one.
+
+    The server rejects the commands that arrive together with a rejected MULTI, and all commands from the first ECHECK.
+    Because a proxy may split the pipeline, an empty transaction precedes the connection's first one without ECHECK.
+    """
+    if not connection.has_accepted_multi and transaction[1][0] != b"ECHECK":
+        _checked(await connection.exchange([MULTI, EXEC], deadline))
+        connection.has_accepted_multi = True
 
 
 def _checked(replies: list[Reply]) -> list[Reply]:

@@ -30,7 +30,7 @@ class Connection(ABC):
     """A connection that carries one request at a time. After any exception, the caller must close the connection."""
 
     idle_since = 0.0
-    needs_multi_probe = True
+    has_accepted_multi = False
 
     @abstractmethod
     async def open(self, deadline: Deadline) -> None:

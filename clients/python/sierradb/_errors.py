@@ -129,13 +129,4 @@ def is_retryable(error: SierraError, *, is_write: bool) -> bool:
     """Returns whether to repeat a request unchanged."""
     if isinstance(error, DiskFullError):
         return not is_write
-    if is_unsupported(error, "RELEASE") or is_unsupported(error, "HOLD"):
-        return False
     return error.code in _NOTHING_DONE or is_outcome_unknown(error) or str(error) == f"ERR {_TOO_MANY_CLIENTS}"
-
-
-def is_unsupported(error: SierraError, option: str) -> bool:
-    """Returns whether the server has refused an option that needs a later release on some node."""
-    if error.code == "INVALIDARG":
-        return option in str(error)
-    return str(error).startswith(f"TRYAGAIN {option} ")

@@ -86,7 +86,8 @@ def as_sequence(values: Sequence[str]) -> Sequence[str]:
 
 def start_arguments(start: Start) -> Command:
     if isinstance(start, datetime) and start.utcoffset() is not None:
-        return "FROM", "TIME", to_millis(start - EPOCH)
+        rounded = EPOCH + timedelta(milliseconds=to_millis(start - EPOCH))
+        return "FROM", "TIME", rounded.isoformat()
     if start not in ("start", "latest"):
         raise ValueError(f'start must be "start", "latest" or a datetime with a time zone, not {start!r}')
     return ("FROM", "LATEST") if start == "latest" else ()

@@ -20,7 +20,7 @@ class _Info(NamedTuple):
     filter_version: int
     members: int
     max_deliveries: int
-    backoff: int | None
+    backoff: int
 
 
 def is_superseded(error: SierraError, filter_version: int) -> bool:
@@ -42,13 +42,12 @@ class Group:
             log.info("cannot check the delivery limit of the group %r: %s", self._name, error)
             return
         if info and info.max_deliveries != wanted:
-            backoff = "" if info.backoff is None else f" BACKOFF {info.backoff}"
             log.warning(
                 "max_deliveries is %d, but the group %r keeps its delivery limit (%s). To change the limit, run: %s",
                 wanted,
                 self._name,
                 info.max_deliveries or "none",
-                f"EGROUP {self._name} MAXDELIVERIES {wanted}{backoff}",
+                f"EGROUP {self._name} MAXDELIVERIES {wanted} BACKOFF {info.backoff}",
             )
 
     async def wait_for_rollback(self, filter_version: int) -> None:
@@ -84,7 +83,7 @@ class Group:
         except SierraError as error:
             if error.code == "NOTFOUND":
                 return None
-            if error.code in ("INVALIDARG", "NOPERM"):  # INFO needs 0.9.0
+            if error.code == "NOPERM":  # a worker need not have the permission for EGROUP
                 return await self._find_in_list(call)
             raise
         info = as_map(reply)
@@ -94,6 +93,6 @@ class Group:
         (groups,) = await call.send([("ESUBS", "GROUPS")])
         for group in map(as_map, groups):
             if group[b"group"].decode() == self._name:
-                version = as_map(group.get(b"filter") or []).get(b"version", 0)
-                return _Info(version, len(group[b"members"]), group.get(b"max_deliveries") or 0, group.get(b"backoff"))
+                version = as_map(group[b"filter"])[b"version"]
+                return _Info(version, len(group[b"members"]), group.get(b"max_deliveries") or 0, group[b"backoff"])
         return None

@@ -10,14 +10,13 @@ from typing import TypeAlias
 
 from ._call import BLOCK_MILLIS, Call, log
 from ._deadline import Deadline, require_seconds
-from ._errors import RetryTimeoutError, SierraError, is_unsupported
+from ._errors import RetryTimeoutError, SierraError
 from ._events import Event
 from ._feed import PAGE_FIELDS, Filter, Start, decode_page, filter_arguments, start_arguments
 from ._group import Group, is_superseded
 from ._pool import Pool
 from ._protocol import Argument, Command, Reply
 from ._schedule import Schedule
-from ._shortcut import Shortcut
 
 Handler: TypeAlias = Callable[[Event], object]
 
@@ -69,7 +68,6 @@ class Member:
         self._grace_period: Deadline | None = None
         self._is_polling = False
         self._is_superseded = False
-        self._hold = Shortcut()
         self._selection = (*start_arguments(options.start), *filter_arguments(options.filter))
         self._unchecked_limit = options.max_deliveries
         self._delivery_limit: Command = ("MAXDELIVERIES", options.max_deliveries) if options.max_deliveries else ()
@@ -94,10 +92,10 @@ class Member:
     async def poll_if_ready(self) -> bool:
         """Settles the page and loads the next. Returns False if the page must wait for its handlers."""
         group = Group(self._pool, self.group, self.is_stopped)
-        if self.is_stopped() or not self.schedule.try_seal(can_hold=self._hold.is_available()):
+        if self.is_stopped() or not self.schedule.try_seal():
             return False
         try:
-            await self._poll(Deadline(math.inf, self.is_stopped), self.schedule.holds())
+            await self._poll(Deadline(math.inf, self.is_stopped))
         except RetryTimeoutError:
             return True  # the worker has stopped
         if self._is_superseded:
@@ -144,25 +142,21 @@ class Member:
         try:
             while self.schedule.has_outcomes() and not self._is_superseded:
                 self.schedule.decline_rest()
-                await self._poll(deadline, self.schedule.holds() if self._hold.is_available() else [])
+                await self._poll(deadline)
         except SierraError as error:
             log.warning("the group %r may deliver some handled events again: %s", self.group, error)
 
-    async def _poll(self, deadline: Deadline, holds: list[Argument]) -> None:
+    async def _poll(self, deadline: Deadline) -> None:
+        holds = self.schedule.holds()
         count = max(_PAGE_EVENTS, self.options.concurrency)
         block = _HOLDING_BLOCK_MILLIS if holds else BLOCK_MILLIS
         self._is_polling = True
         try:
             page = decode_page(await self._settle(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS))
         except SierraError as error:
-            if holds and is_unsupported(error, "HOLD"):
-                log.info("slow handlers delay their whole page until all nodes run 0.9.0")
-                self._hold.suspend()
-                self.schedule.reopen()
-            elif is_superseded(error, self.options.filter.version):
-                self._is_superseded = True
-            else:
+            if not is_superseded(error, self.options.filter.version):
                 raise
+            self._is_superseded = True
         else:
             self._delivery_limit = ()  # the group now exists
             self.schedule.load(page.events, page.token)
@@ -170,37 +164,17 @@ class Member:
             self._is_polling = False
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:
-        """Polls, and replaces the options that servers before 0.8.0 refuse."""
         call = Call(self._pool, deadline, is_consumer=True)
-        can_release = True
-        while True:
-            try:
-                (reply,) = await call.send([(*self._command(can_release), *arguments)])
-                return reply
-            except SierraError as error:
-                if can_release and is_unsupported(error, "RELEASE"):
-                    can_release = False
-                elif self._delivery_limit and is_unsupported(error, "MAXDELIVERIES"):
-                    await self._create_missing_group(call)
-                    self._delivery_limit = ()
-                else:
-                    raise
+        (reply,) = await call.send([(*self._command(), *arguments)])
+        return reply
 
-    async def _create_missing_group(self, call: Call) -> None:
-        try:
-            await call.send([("EGROUP", self.group, "EXTEND", self._name, 1)])  # only tests whether the group exists
-        except SierraError as error:
-            if error.code != "NOTFOUND":
-                raise
-            await call.send([("EGROUP", self.group, *self._delivery_limit)])
-
-    def _command(self, can_release: bool) -> Command:
+    def _command(self) -> Command:
         return (
             "EFEED",
             "GROUP",
             self.group,
             self._name,
-            *self.schedule.settlement(can_release=can_release),
+            *self.schedule.settlement(),
             *self._delivery_limit,
             *self._selection,
         )

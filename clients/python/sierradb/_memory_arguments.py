@@ -21,6 +21,8 @@ _MAX_DEADLINE_ID_BYTES = 245
 _MAX_DEADLINE_BYTES = 2**20
 _MAX_AHEAD_MILLIS = 3653 * 24 * 3600 * 1000
 _MIN_TIME_MILLIS = 100_000_000_000
+_JSON_NAME = re.compile(r"""\s*(\{\s*(["']|\}\Z)|\[\s*([{\["']|\]\Z|\d.*\]\Z)|".*"\Z)|\{.*:.*\}\Z""", re.S | re.A)
+_OPTION_NAME = re.compile(r"(EXPECTED_VERSION|EVENT_ID|PARTITION_KEY|IF_EXISTS)(\Z|[= ])|(PAYLOAD|METADATA|TIMESTAMP)=")
 _RESERVED_NAMES = {"$group-": ("GroupChanged", "GroupDeleted"), "$pending-": ("Requests", "Snapshot")}
 
 
@@ -84,6 +86,8 @@ def _append(stream_id: bytes, name: bytes, words: Words) -> Append:
     event_name = _text(name, "event name")
     if len(name) > _MAX_NAME_BYTES:
         raise _invalid(f"event name must be at most 255 bytes in length, but got {len(name)}")
+    if _JSON_NAME.match(event_name) or _OPTION_NAME.match(event_name):
+        raise _invalid(f"the event name is missing, because '{event_name}' looks like a JSON payload or an option")
     if stream.id == "$erased":
         raise _invalid("stream $erased is a system stream: use EERASE")
     if any(stream.id.startswith(prefix) and event_name in names for prefix, names in _RESERVED_NAMES.items()):

@@ -37,7 +37,7 @@ class MemoryServer:
     def _answer(self, command: Words) -> Reply:
         match command:
             case [b"INFO", *_]:
-                return b"sierradb_version:0.9.0"  # the first release with every option that the client sends
+                return b""
             case [b"ESVER", stream]:
                 return _last_version(self._log.events(stream_of(stream)))
             case [b"ESCAN", stream, start, _, b"COUNT", count, b"FIELDS", fields, *rest, b"CONSISTENT"]:

@@ -3,7 +3,6 @@
 import asyncio
 import os
 import queue
-import re
 import threading
 import time
 from abc import ABC, abstractmethod
@@ -18,9 +17,9 @@ from ._blocking import refuse_async, resolve, run, start_thread
 from ._connection import AsyncConnection, BlockingConnection, Connection
 from ._deadline import STOP_POLL_SECONDS, Deadline
 from ._endpoint import Endpoint
-from ._errors import SierraError, is_retryable, translate
+from ._errors import SierraError
 from ._permits import Permits
-from ._protocol import contains
+from ._server_version import check_server_version
 from ._shortcut import Shortcut
 from ._signal import AsyncSignal, BlockingSignal, Signal
 from ._tls import TlsContexts
@@ -50,7 +49,6 @@ class Pool(ABC):
         self.endpoints = endpoints
         self.preferred_node = 0
         self.is_closed = False
-        self.consistent_scan = Shortcut()
         self.append_many = Shortcut()
         self.divergence_check = Shortcut()
         self.tracing = Tracing()
@@ -187,7 +185,7 @@ class Pool(ABC):
         connection = self._create(endpoint, deadline.timeout())
         try:
             await connection.open(deadline)
-            connection.needs_multi_probe = not await _has_safe_multi(connection, deadline)
+            await check_server_version(connection, deadline)
         except BaseException:
             await connection.close()
             raise
@@ -222,19 +220,6 @@ class Pool(ABC):
 
     @abstractmethod
     def _create(self, endpoint: Endpoint, timeout: float) -> Connection: ...
-
-
-async def _has_safe_multi(connection: Connection, deadline: Deadline) -> bool:
-    """Returns whether the server is at least 0.7.0. Older servers run the writes after a rejected MULTI one by one."""
-    (info,) = await connection.exchange([("INFO", "server")], deadline)
-    if not isinstance(info, redis.ResponseError):
-        version = re.search(rb"sierradb_version:(\d+)\.(\d+)", info)
-        return version is not None and (int(version[1]), int(version[2])) >= (0, 7)
-    if is_retryable(translate(info), is_write=False):
-        raise info
-    # Few application users may run INFO, but they can see the syntax of EGROUP, which has had START since 0.7.0.
-    (syntax,) = await connection.exchange([("COMMAND", "DOCS", "EGROUP")], deadline)
-    return contains(syntax, b"START")
 
 
 class BlockingPool(Pool):

@@ -21,15 +21,6 @@ def as_version(reply: int | None) -> int:
     return EMPTY if reply is None else reply
 
 
-def contains(reply: Reply, word: bytes) -> bool:
-    """Searches a reply at any depth."""
-    if isinstance(reply, dict):
-        reply = list(reply.values())
-    if isinstance(reply, list):
-        return any(contains(item, word) for item in reply)
-    return bool(reply == word)
-
-
 def to_millis(duration: timedelta) -> int:
     """Rounds up, so that nothing happens early."""
     millis, remainder = divmod(duration, timedelta(milliseconds=1))

@@ -1,10 +1,9 @@
-"""Consistent reads of streams, also from a replica that lags."""
+"""Consistent reads of streams."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from ._call import Call
-from ._errors import SierraError
 from ._events import ROW_FIELDS, Event, decode
 from ._protocol import EMPTY, Command, Reply, as_map, as_version
 
@@ -41,7 +40,6 @@ class _Generation(NamedTuple):
 
 
 _NEVER_WRITTEN = _Generation(begins=0, first=None)
-_UNTRIMMED = _Generation(begins=0, first=0)
 
 
 class History:
@@ -56,7 +54,7 @@ class History:
         self.range = wanted
         self.events: list[Event] = []
         self.version = EMPTY if version is None else version
-        self.partition_key: bytes | None = None  # only a consistent scan reports the key
+        self.partition_key = b""
         self.is_loaded = False
         self.is_lagging = False
         self._has_version = version is not None
@@ -65,8 +63,6 @@ class History:
             self.events = list(earlier.events)
             self._generation = earlier._generation
         self._is_reusing = bool(self.events)
-        # A whole stream usually arrives in one page from version 0, which proves that nothing was trimmed.
-        self._needs_generation = self._is_reusing or wanted.after != EMPTY or wanted.last is not None
 
     @property
     def stream(self) -> str:
@@ -94,40 +90,22 @@ class History:
             return False  # the caller's state comes from events that were deleted, or lost in a restore
         return len(self.events) > self.version - self._start()
 
-    def request(self, is_consistent: bool) -> list[Command]:
-        """Returns the commands for the next page. A consistent scan replaces ESVER and ESLIFE."""
-        stream = self.range.stream
-        scan: Command
+    def request(self) -> Command:
+        """Returns the command for the next page."""
+        extent: Command
         if self.range.last and not self._has_version:
-            scan = (b"ESCAN", stream, b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS), *_FIELDS)
+            extent = (b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS))
         else:
-            scan = (b"ESCAN", stream, self._next_version(), b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS)
-        if is_consistent:
-            return [(*scan, b"CONSISTENT")]
-        commands: list[Command] = []
-        if not self._has_version:
-            commands.append((b"ESVER", stream))
-        if self._needs_generation:
-            commands.append((b"ESLIFE", stream))
-        return [*commands, scan]
+            extent = (self._next_version(), b"+", b"COUNT", _PAGE_EVENTS)
+        return b"ESCAN", self.range.stream, *extent, *_FIELDS, b"CONSISTENT"
 
-    def receive(self, replies: Iterator[Reply], is_consistent: bool) -> None:
-        """Consumes the replies to `request`."""
-        if is_consistent:
-            page = as_map(next(replies))
-            self.partition_key = page[b"partition_key"]
-            self._needs_generation |= page[b"first_version"] != 0
-            self._apply(page[b"last_version"], page if self._needs_generation else None, page)
-        else:
-            version = self.version if self._has_version else next(replies)
-            generation = as_map(next(replies)) if self._needs_generation else None
-            self._apply(version, generation, as_map(next(replies)))
-
-    def _apply(self, version: int | None, generation: dict[bytes, Reply] | None, page: dict[bytes, Reply]) -> None:
+    def receive(self, page: dict[bytes, Reply]) -> None:
+        """Consumes the reply to `request`."""
+        self.partition_key = page[b"partition_key"]
         is_backward = self.range.last is not None and not self._has_version
         if not self._has_version:
-            # The first answer stays the target: a replica may never reach the latest version of a busy stream.
-            self.version = as_version(version)
+            # The first answer stays the target: a read may never reach the latest version of a busy stream.
+            self.version = as_version(page[b"last_version"])
             self._has_version = True
         stream = _as_text(self.range.stream)
         events = [decode(stream, row) for row in page[b"events"]]
@@ -136,22 +114,11 @@ class History:
             self.events = []
             self._generation = _NEVER_WRITTEN
             self.is_loaded = True
-        elif generation is None:
-            self._receive_first_page(events)
         elif not is_backward:
-            self._receive_page(events, generation, has_more=page[b"has_more"])
+            self._receive_page(events, page, has_more=page[b"has_more"])
         elif not page[b"has_more"] or (events and events[-1].version <= self.range.start(self.version)):
-            self._receive_page(events[::-1], generation, has_more=False)
+            self._receive_page(events[::-1], page, has_more=False)
         # Otherwise, the backward page has missed the start of the range, and the next request reads forward.
-
-    def _receive_first_page(self, events: list[Event]) -> None:
-        self.events = events
-        if len(events) > self.version and events[self.version].version == self.version:
-            del events[self.version + 1 :]
-            self._generation = _UNTRIMMED
-            self.is_loaded = True
-        else:
-            self._needs_generation = True
 
     def _receive_page(self, events: list[Event], reply: dict[bytes, Reply], *, has_more: bool) -> None:
         generation = _Generation(reply[b"begins"], reply[b"first_version"])
@@ -193,7 +160,6 @@ class HistoryPage(History):
     def __init__(self, stream: str, after: int, version: int | None) -> None:
         super().__init__(Range(stream, after), version=version)
         self.is_last = True
-        self._needs_generation = True
 
     @property
     def is_complete(self) -> bool:
@@ -228,27 +194,12 @@ async def load(call: Call, histories: Sequence[History]) -> None:
     """Fills histories, with one round trip for the next page of all of them."""
     while histories:
         batch = histories[:_STREAMS_PER_REQUEST]
-        is_consistent = call.consistent_scan.is_available()
-        commands: list[Command] = []
-        for history in batch:
-            commands += history.request(is_consistent)
-        try:
-            replies = iter(await call.send(commands))
-        except SierraError as error:
-            if not is_consistent or not _is_unknown_option(error):
-                raise
-            call.consistent_scan.suspend()
-            continue
-        for history in batch:
-            history.receive(replies, is_consistent)
+        replies = await call.send([history.request() for history in batch])
+        for history, reply in zip(batch, replies, strict=True):
+            history.receive(as_map(reply))
         histories = [history for history in histories if not history.is_loaded]
         if histories and all(history.is_lagging for history in batch):
             await call.wait_for_replica()
-
-
-def _is_unknown_option(error: SierraError) -> bool:
-    """Recognizes how a node before 0.9.0 rejects CONSISTENT."""
-    return error.code == "INVALIDARG" and "or end of input" in str(error)
 
 
 async def read(call: Call, ranges: Sequence[Range]) -> list[list[Event]]:

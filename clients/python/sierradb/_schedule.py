@@ -108,10 +108,10 @@ class Schedule:
         """Returns whether handled events must be delivered again before they can be settled."""
         return bool(self._outcomes)
 
-    def try_seal(self, *, can_hold: bool) -> bool:
+    def try_seal(self) -> bool:
         """Fixes the settlement if a slot is free, no event can begin, and all running handlers are slow."""
         with self._lock:
-            limit = min(self._concurrency - 1, _MAX_HOLDS) if can_hold else 0
+            limit = min(self._concurrency - 1, _MAX_HOLDS)
             if len(self._running) > limit or self._next_event():
                 return False
             slow_since = self._clock() - _SLOW_HANDLER_SECONDS
@@ -127,24 +127,17 @@ class Schedule:
             self._declined.difference_update(self._outcomes)
             self._seal()
 
-    def reopen(self) -> None:
-        """Continues the page after the server has refused its settlement."""
-        with self._lock:
-            self._is_sealed = False
-            self._apply_outcomes()
-
     def holds(self) -> list[Argument]:
         with self._lock:
             streams = [*self._running, *self._declined.difference(self._running)]
         return [word for stream in streams[:_MAX_HOLDS] for word in ("HOLD", *stream)]
 
-    def settlement(self, *, can_release: bool) -> list[Argument]:
+    def settlement(self) -> list[Argument]:
         """Returns the arguments of the poll that acknowledges, rejects and releases the events."""
-        release: Command = ("", "RELEASE") if can_release else ("the worker has not begun the event", "DELAY", 1)
         with self._lock:
             rejections = dict(self._rejections)
             for event in self._unfinished.values():
-                rejections.setdefault(_stream_of(event), ("REJECT", event.partition, event.sequence, *release))
+                rejections.setdefault(_stream_of(event), ("REJECT", event.partition, event.sequence, "", "RELEASE"))
         arguments: list[Argument] = ["ACK", self._token]
         for rejection in rejections.values():
             arguments += rejection

@@ -7,7 +7,7 @@ _SUSPENSION_SECONDS = 60
 
 
 class Shortcut:
-    """A command that replaces several others. A suspension expires, because releases and permissions change."""
+    """A command that replaces several others. A suspension expires, because permissions change."""
 
     def __init__(self) -> None:
         self._resumes_at = -math.inf

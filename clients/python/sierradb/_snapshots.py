@@ -14,7 +14,7 @@ from ._metadata import fields_of
 from ._protocol import EMPTY, Argument, Command, as_map, as_version
 from ._reads import History, Range, load
 from ._state_json import StateFormat, UnsupportedState
-from ._writes import Write
+from ._writes import Write, new_id
 
 _NAME = "Snapshot"
 _REQUEST_SECONDS = 2
@@ -70,7 +70,7 @@ class SnapshotCache:
         self._call = call
         self._head = head
         self._stream = f"{head.stream}~"
-        self._key: Command = (b"PARTITION_KEY", head.partition_key or b"")
+        self._key: Command = (b"PARTITION_KEY", head.partition_key)
         self._label: dict[str, object] = {}  # the metadata that marks this fold's snapshots
         self._format: StateFormat | None = None  # None until a lookup has succeeded
         self._last_version = EMPTY
@@ -79,8 +79,6 @@ class SnapshotCache:
         """Returns the newest readable snapshot of this fold. The caller must check the snapshot's last event."""
         snapshot = None
         with self._attempting(_CANNOT_USE) as call:
-            if not self._head.partition_key:
-                raise SierraError("UNSUPPORTED the node needs SierraDB 0.9.0 or later")
             state_format = StateFormat(initial, evolve)
             self._label = {"fold": kind_of(evolve, initial), "fold_version": self.options.version}
             snapshot = await self._search(call, state_format)
@@ -102,7 +100,9 @@ class SnapshotCache:
 
     async def erase(self, version: int) -> None:
         with self._attempting(_CANNOT_ERASE) as call:
-            await call.send([(b"EERASE", self._stream, version, version, *self._key)], is_write=True)
+            # With an id, the server accepts a version that a failed append has not stored.
+            options = (*self._key, b"EVENT_ID", new_id())
+            await call.send([(b"EERASE", self._stream, version, version, *options)], is_write=True)
 
     async def _append(self, state_format: StateFormat, state: object, last: Event) -> bool:
         """Returns whether the snapshot may be stored."""

@@ -109,8 +109,7 @@ class Store(BaseStore):
         The decision runs again if a stream that it has read changes first, so it must have no other effects.
         If the decision raises an exception, nothing is stored.
         """
-        # A subclass that predates `execute` may have its own method of that name.
-        return Store.execute(self, lambda tx: decision(tx, *args, **kwargs)).result
+        return self.execute(lambda tx: decision(tx, *args, **kwargs)).result
 
     @overload
     def execute(self, decision: Callable[[Transaction], T], /, *, metadata: object = None) -> Outcome[T]: ...

@@ -48,7 +48,7 @@ class Write:
 
     @classmethod
     def deadline_cancellation(cls, stream: str) -> "Write":
-        return cls(stream, (b"ELATER", b"NEVER", stream, b"EVENT_ID", _new_id()), is_append=False, has_callers_id=False)
+        return cls(stream, (b"ELATER", b"NEVER", stream, b"EVENT_ID", new_id()), is_append=False, has_callers_id=False)
 
     def expecting(self, version: int | None) -> Command:
         return self.command if version is None else (*self.command, b"EXPECTED_VERSION", condition(version))
@@ -65,11 +65,11 @@ def _due_time(after: timedelta | datetime) -> Argument:
 
 
 def _encode(event: NewEvent, metadata: Metadata) -> Command:
-    event_id = str(event.id) if event.id else _new_id()
+    event_id = str(event.id) if event.id else new_id()
     return event.name, b"PAYLOAD", serialize(event.data), b"METADATA", metadata.of(event), b"EVENT_ID", event_id
 
 
-def _new_id() -> str:
+def new_id() -> str:
     """Returns a UUIDv7. The server skips its older indexes when it checks that such an id is new."""
     millis = f"{time.time_ns() // 1_000_000 % 2**48:012x}"
     digits = os.urandom(9).hex()
@@ -148,5 +148,5 @@ async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: 
 
 
 async def erase(call: Call, stream: str) -> int:
-    (reply,) = await call.send([(b"EERASE", stream, b"-", b"+", b"EVENT_ID", _new_id())], is_write=True)
+    (reply,) = await call.send([(b"EERASE", stream, b"-", b"+", b"EVENT_ID", new_id())], is_write=True)
     return int(as_map(reply)[b"events"])

@@ -20,6 +20,8 @@ __all__ = ["AsyncMemoryStore", "MemoryStore"]
 
 
 class _MemoryConnection(Connection):
+    has_accepted_multi = True
+
     def __init__(self, server: MemoryServer, *, is_async: bool) -> None:
         self._server = server
         self._is_async = is_async

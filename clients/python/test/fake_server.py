@@ -15,15 +15,14 @@ class Error(str):
     """An error reply."""
 
 
-UNKNOWN_OPTION = Error("INVALIDARG unexpected string: expected FORMAT or end of input, but got 'CONSISTENT'")
-
-
 def row(version, payload="{}", sequence=None):
     return [str(UUID(int=version)), 1500, version, "Added", payload, "", 0, version if sequence is None else sequence]
 
 
-def scan(*rows):
-    return {"has_more": 0, "events": list(rows)}
+def scan(*rows, **fields):
+    """Returns the reply to a consistent scan. By default, the rows end the stream."""
+    life = {"begins": 0, "first_version": 0 if rows else None, "last_version": rows[-1][2] if rows else None}
+    return {"has_more": 0, "events": list(rows), "partition_key": "key"} | life | fields
 
 
 def page(*streams):
@@ -60,26 +59,18 @@ class FakeServer(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", 0), Session)
         self.url = f"redis://127.0.0.1:{self.server_address[1]}"
         self.commands = []
-        self.is_upgraded = False
-        self.rejected_scans = 0  # not among the commands
         self.scripts = defaultdict(deque)
         self.defaults = {
             "HELLO": {"proto": 3},
-            "INFO": "sierradb_version:0.8.0",
+            "INFO": "sierradb_version:0.10.0",
             "EAPPEND": {"stream_version": 1, "partition_id": 0, "partition_sequence": 1},
             "EMAPPEND": {"events": [{"stream_version": 1}], "partition_id": 0, "last_partition_sequence": 1},
             "ESVER": 0,
-            "ESLIFE": {"begins": 0, "first_version": 0, "last_version": 1},
             "ESCAN": scan(row(0)),
             "EFEED": page(),
             "EGROUP": group_info(),
         }
         threading.Thread(target=self.serve_forever, args=[0.005], daemon=True).start()
-
-    def upgrade(self):
-        """Plays 0.9.0 instead of 0.8.0, which rejects consistent scans."""
-        self.is_upgraded = True
-        self.defaults["ESCAN"] |= {"begins": 0, "first_version": 0, "last_version": 0, "partition_key": "key"}
 
     def script(self, command, *replies):
         """Sets the next replies to a command. A function computes its reply from the command."""
@@ -102,10 +93,6 @@ class Session(socketserver.StreamRequestHandler):
         with suppress(ConnectionError):
             while header := self.rfile.readline():
                 command = [self.read_word() for _ in range(int(header[1:]))]
-                if command[-1] == "CONSISTENT" and not self.server.is_upgraded:
-                    self.server.rejected_scans += 1
-                    self.wfile.write(encode(UNKNOWN_OPTION, self.protocol))
-                    continue
                 self.server.commands.append(command)
                 reply = self.reply_to(command[0])
                 if callable(reply):
@@ -130,6 +117,8 @@ class Session(socketserver.StreamRequestHandler):
             self.queued = []
         elif name == "EXEC":
             reply, self.queued = self.queued, None
+            if not reply:
+                return reply  # scripts do not apply to the empty transaction that guards a connection
         elif self.queued is not None:
             self.queued.append(reply)
             reply = "QUEUED"

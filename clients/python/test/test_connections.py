@@ -76,26 +76,33 @@ def test_timeout_reports_the_outcome_and_leaves_the_node(connect, server, second
     assert len(second_server.received("EAPPEND")) == 1
 
 
+@pytest.mark.parametrize("version", ["0.9.0", "0.9.12-SNAPSHOT", "0.2.0"])
+def test_older_server_is_rejected_without_a_retry(connect, server, version):
+    server.defaults["INFO"] = f"sierradb_version:{version}"
+    with pytest.raises(SierraError) as raised:
+        connect(server.url).append("cart", EVENT)
+    assert str(raised.value) == (
+        f"ERR the server runs SierraDB {version}, which is too old: upgrade the server to 0.10.0 or later"
+    )
+    assert (len(server.received("INFO")), server.received("EAPPEND")) == (1, [])
+
+
 @pytest.mark.parametrize(
-    ("info", "transactions"),
-    [
-        ("sierradb_version:0.6.0", 2),
-        ("sierradb_version:0.7.0", 1),
-        ("sierradb_version:0.10.0", 1),
-        (Error("NOPERM"), 2),
-    ],
+    "info",
+    ["sierradb_version:0.10.0-SNAPSHOT", "sierradb_version:1.0.0-rc.1", "sierradb_version:dev", Error("NOPERM no")],
 )
-def test_empty_transaction_only_if_the_server_may_be_old(connect, server, info, transactions):
-    server.script("INFO", info)
-    connect(server.url).append("cart", EVENT, EVENT)
-    assert len(server.received("MULTI")) == transactions
+def test_newer_or_unknown_release_is_accepted(connect, server, info):
+    server.defaults["INFO"] = info
+    store = connect(server.url)
+    assert store.append("cart", EVENT) == store.append("cart", EVENT) == 1
+    assert len(server.received("INFO")) == 1
 
 
-def test_syntax_reveals_the_release_to_a_user_without_info(connect, server):
-    server.script("INFO", Error("NOPERM no permission"))
-    server.script("COMMAND", {"egroup": {"arguments": [{"token": "START"}]}})
-    connect(server.url).append("cart", EVENT, EVENT)
-    assert len(server.received("MULTI")) == 1
+def test_user_without_multi_sends_no_write(connect, server):
+    server.script("MULTI", Error("NOPERM no permission"))
+    with pytest.raises(SierraError, match="NOPERM"):
+        connect(server.url).append("cart", EVENT, EVENT)
+    assert not server.received("EAPPEND")
 
 
 def test_constructor_copies_the_client_and_leaves_it_unchanged(server):

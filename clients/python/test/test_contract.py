@@ -91,6 +91,8 @@ def test_invalid_stream_ids(store, stream):
 
 def test_invalid_events(store, stream):
     assert code_of(store.append, stream, EVENT, NewEvent("ö" * 128)) == "INVALIDARG"
+    assert code_of(store.append, stream, NewEvent('{"total":12}')) == "INVALIDARG"
+    assert code_of(store.append, stream, NewEvent("EXPECTED_VERSION")) == "INVALIDARG"
     assert code_of(store.append, stream, NewEvent("Added", id="1")) == "INVALIDARG"
     assert code_of(store.append, stream, NewEvent("Added", bytes(2**25 + 1))) == "ERR"
     with pytest.raises(SierraError):  # the message depends on the version of redis-py

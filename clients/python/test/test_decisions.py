@@ -34,7 +34,7 @@ def add(tx, *streams):
     ],
 )
 def test_round_trips(store, monkeypatch, operation, round_trips):
-    store.read("a")
+    store.append("a", EVENT, EVENT)  # opens the connection, and tests MULTI
     requests = []
     send = redis.Connection.send_packed_command
     monkeypatch.setattr(redis.Connection, "send_packed_command", lambda *args, **kw: requests.append(send(*args, **kw)))
@@ -43,10 +43,8 @@ def test_round_trips(store, monkeypatch, operation, round_trips):
 
 
 def test_conflict_reads_only_new_events_and_restores_modified_data(store, server):
-    server.script("ESVER", 1, 2)
     server.script("ESCAN", scan(row(0, "[10]"), row(1, "[20]")), scan(row(1, "[20]"), row(2, "[30]")))
-    server.script("ESLIFE", {"begins": 0, "first_version": 0, "last_version": 2})
-    server.script("EXEC", Error("EXECABORT WRONGVER current stream version is 2"))
+    server.script("EMAPPEND", Error("WRONGVER current stream version is 2"))
 
     def consume(tx):
         tx.append("cart", EVENT)
@@ -56,21 +54,13 @@ def test_conflict_reads_only_new_events_and_restores_modified_data(store, server
     assert [command.split()[2] for command in server.received("ESCAN")] == ["0", "1"]
 
 
-def test_read_waits_for_a_lagging_replica(store, server):
-    server.script("ESVER", 1)
-    server.script("ESCAN", scan(row(0)), scan(), scan(row(1), row(2)))
+def test_read_waits_for_a_missing_last_event(store, server):
+    server.script("ESCAN", scan(row(0), last_version=1), scan(first_version=0, last_version=1), scan(row(1), row(2)))
     assert [event.version for event in store.read("cart")] == [0, 1]
 
 
-def test_last_event_of_a_stream_that_grows_during_the_read(store, server):
-    server.script("ESCAN", {"has_more": 1, "events": [row(1)]}, scan(row(0), row(1)))
-    assert [event.version for event in store.read("cart", last=1)] == [0]
-
-
 def test_trim_between_pages_leaves_no_gap(store, server):
-    server.script("ESVER", 2)
-    server.script("ESLIFE", {"begins": 0, "first_version": 2, "last_version": 2})
-    server.script("ESCAN", {"has_more": 1, "events": [row(0)]}, scan(row(2)))
+    server.script("ESCAN", scan(row(0), has_more=1, last_version=2), scan(row(2), first_version=2))
     assert [event.version for event in store.read("cart")] == [2]
 
 
@@ -121,7 +111,7 @@ async def execute_async(server, decision, **options):
     ],
 )
 def test_read_that_is_not_awaited_stores_no_receipt(server, decision):
-    server.defaults["ESVER"] = None
+    server.defaults["ESCAN"] = scan()
     with pytest.raises(TypeError, match="awaited"):
         asyncio.run(execute_async(server, decision, key="request"))
     assert not server.received("EAPPEND")
@@ -135,6 +125,6 @@ def test_canceled_and_failed_reads_are_accepted(server):
         with suppress(SierraError):
             await asyncio.gather(tx.read("a"), tx.read("b"))
 
-    server.script("ESVER", Error("NOPERM no permission"))
+    server.script("ESCAN", Error("NOPERM no permission"))
     for decision in (cancel, fail):
         assert asyncio.run(execute_async(server, decision)).partition is None

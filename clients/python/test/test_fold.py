@@ -227,11 +227,17 @@ def test_removal_just_before_the_append_erases_the_snapshot(store, command, stre
 
 
 def test_canceled_fold_still_erases_its_snapshot(url, store, command, stream, stored, monkeypatch):
-    append = SnapshotCache._append
+    append, is_intact = SnapshotCache._append, SnapshotCache._is_intact
+
+    async def erase_after_check(*arguments):
+        result = await is_intact(*arguments)
+        command("EERASE", stream, 0, 2)
+        return result
 
     async def erase_and_cancel(*arguments):
-        await append(*arguments)
-        command("EERASE", stream, 0, 2)  # leaves the snapshot, like an erasure just before the append
+        with monkeypatch.context() as patch:
+            patch.setattr(SnapshotCache, "_is_intact", erase_after_check)
+            await append(*arguments)
         raise asyncio.CancelledError
 
     async def main():
@@ -246,13 +252,21 @@ def test_canceled_fold_still_erases_its_snapshot(url, store, command, stream, st
     assert stored() == [None]
 
 
-def test_snapshot_that_has_survived_an_erasure_is_ignored_and_erased(store, command, stream, stored):
+def store_snapshot_after_erasure(store, command, stream, key):
+    """Leaves a snapshot of erased events, as a fold does that an erasure overtakes."""
     store.append(stream, *[EVENT] * 3)
     applied(store, stream)
-    command("EERASE", stream, 0, 2)  # an explicit range leaves the snapshots
+    fields = ("FIELDS", 2, "payload", "metadata")
+    ((payload, metadata),) = command("ESCAN", stream + "~", "-", "+", "PARTITION_KEY", key, *fields)[b"events"]
+    command("EERASE", stream, 0, 2)
+    command("EAPPEND", stream + "~", "Snapshot", "PAYLOAD", payload, "METADATA", metadata, "PARTITION_KEY", key)
+
+
+def test_snapshot_that_has_survived_an_erasure_is_ignored_and_erased(store, command, stream, key, stored):
+    store_snapshot_after_erasure(store, command, stream, key)
     assert any(stored())
     assert applied(store, stream) == [0, 1, 2]
-    assert stored() == [None]
+    assert stored() == [None, None]
 
 
 def test_foreign_and_unreadable_snapshots_are_ignored(store, command, stream, key, caplog):
@@ -324,20 +338,17 @@ def test_missing_permission_fails_no_decision(restricted, stream, stored, caplog
 
     with restricted("+@read", "+@write", "+@transaction", "+@connection", f"~{stream}") as store:
         assert [store.decide(decision) for _ in range(3)] == [0, 3, 6]
-    (warning,) = caplog.messages
-    assert "NOPERM" in warning
+    assert sum("NOPERM" in warning for warning in caplog.messages) == 1
     assert stored() == []
 
 
-def test_user_who_cannot_erase_a_surviving_snapshot_is_warned(store, restricted, command, stream, stored, caplog):
-    store.append(stream, *[EVENT] * 3)
-    applied(store, stream)
-    command("EERASE", stream, 0, 2)
+def test_user_who_cannot_erase_a_surviving_snapshot_is_warned(store, restricted, command, stream, key, stored, caplog):
+    store_snapshot_after_erasure(store, command, stream, key)
     with restricted("+@read", "+@write", "+@connection", f"~{stream}*") as user:
         assert applied(user, stream) == [0, 1, 2]
     assert "may hold erased data" in caplog.text
     store.erase(stream)
-    assert stored() == [None]
+    assert stored() == [None, None]
 
 
 def test_evolve_that_cannot_be_identified_still_folds(store, stream, stored, caplog):
@@ -403,13 +414,11 @@ def test_async_decision_must_await_its_fold(url, stream):
     asyncio.run(main())
 
 
-def test_fold_waits_for_a_lagging_node_of_an_old_release(server, caplog):
-    server.defaults |= {"ESVER": 2, "ESLIFE": {"begins": 0, "first_version": 0, "last_version": 2}}
-    first_page = {"has_more": 1, "events": [row(0, "1")]}
-    server.script("ESCAN", scan(row(2)), first_page, scan(), scan(row(1, "1")), scan(row(1, "1"), row(2, "1"), row(3)))
+def test_fold_waits_for_missing_events_and_ends_at_its_first_version(server):
+    stale = scan(first_version=0, last_version=2)
+    server.script("ESCAN", scan(row(0, "1"), has_more=1, last_version=2), stale, scan(row(1, "1"), row(2, "1"), row(3)))
     with Store.connect(server.url) as store:
-        assert store.fold("cart", Log(), Recorder(), snapshots=EVERY_3) == Log([(0, 1), (1, 1), (2, 1)])
-    assert "0.9.0" in caplog.text
+        assert store.fold("cart", Log(), Recorder()) == Log([(0, 1), (1, 1), (2, 1)])
 
 
 @pytest.mark.parametrize("failure", [SILENCE, Error("DBOPFAILED the disk is full; appends resume when it has space")])
@@ -422,7 +431,6 @@ def test_failed_snapshot_costs_the_decision_no_time(server, monkeypatch, caplog,
         return tx.fold("cart", 0, lambda total, _: total + 1, snapshots=Snapshots(every=1))
 
     monkeypatch.setattr("sierradb._snapshots._REQUEST_SECONDS", 0.6)
-    server.upgrade()
     whole_stream, server.defaults["ESCAN"] = server.defaults["ESCAN"], reply_to_scan
     server.script("EAPPEND", failure)
     with Store.connect(server.url, timeout=0.5) as store:

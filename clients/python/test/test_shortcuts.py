@@ -16,8 +16,6 @@ DENIED = Error("NOPERM User ada has no permissions to run the 'emappend' command
 
 @pytest.fixture
 def store(server, second_server):
-    """A store whose first node runs 0.9.0, and whose second node runs 0.8.0."""
-    server.upgrade()
     with Store.connect(server.url, second_server.url) as store:
         store.read("cart")
         server.commands.clear()
@@ -53,20 +51,17 @@ def test_other_decisions_use_a_transaction(store, server, step):
     assert server.received("EXEC") and not server.received("EMAPPEND")
 
 
-def test_failover_to_an_old_node_falls_back_for_a_while(store, server, second_server, monkeypatch):
-    server.script("ESCAN", DISCONNECT)
+def test_denied_append_many_is_suspended_for_a_while(store, server, monkeypatch):
+    server.script("EMAPPEND", DENIED)
     assert store.decide(add) == store.decide(add) == 1
-    assert second_server.rejected_scans == 1
-    assert len(second_server.received("EXEC")) == 2
+    assert len(server.received("EMAPPEND")) == 1
 
-    second_server.upgrade()
     monkeypatch.setattr("sierradb._shortcut.monotonic", lambda: math.inf)
     store.decide(add)
-    assert second_server.received("EMAPPEND")
+    assert len(server.received("EMAPPEND")) == 2
 
 
 def test_fallback_after_a_lost_reply_keeps_the_event_id(store, server, second_server):
-    second_server.upgrade()
     server.script("EMAPPEND", DISCONNECT)
     second_server.script("EMAPPEND", DENIED)
     store.decide(add)

@@ -263,9 +263,7 @@ def test_threads_decide_on_streams_in_any_order(store, stream, monkeypatch):
     assert not store._pool.turns.queues
 
 
-def test_hanging_handler_holds_up_only_its_stream_and_a_stop_repeats_nothing(store, command, stream):
-    if "HOLD" not in str(command("COMMAND DOCS", "EFEED")):
-        pytest.skip("the server is older than 0.9.0")
+def test_hanging_handler_holds_up_only_its_stream_and_a_stop_repeats_nothing(store, stream):
     store.append(stream, NewEvent("Slow"), NewEvent("Later"))
     handled = []
     stop = threading.Event()

@@ -50,7 +50,7 @@ def test_slow_page_releases_the_rest():
     schedule.finish(schedule.begin())
     clock.now = 5
     assert schedule.begin() is None
-    assert schedule.settlement(can_release=True) == ["ACK", "token", "REJECT", 0, 1, "", "RELEASE"]
+    assert schedule.settlement() == ["ACK", "token", "REJECT", 0, 1, "", "RELEASE"]
 
 
 def test_timeout_keeps_the_stream_and_rejects_a_late_success():
@@ -61,7 +61,7 @@ def test_timeout_keeps_the_stream_and_rejects_a_late_success():
     clock.now = 60
     assert schedule.is_running()
     schedule.finish(event)
-    assert b"timeout of 60 seconds" in schedule.settlement(can_release=True)[-1]
+    assert b"timeout of 60 seconds" in schedule.settlement()[-1]
 
 
 def test_rejections_hold_back_their_streams(connect, server, stop):
@@ -79,13 +79,6 @@ def test_rejections_hold_back_their_streams(connect, server, stop):
     )
 
 
-@pytest.mark.parametrize("refusal", ["INVALIDARG expected AFTER, got 'RELEASE'", "TRYAGAIN RELEASE needs support"])
-def test_refused_release_becomes_a_delay(connect, server, stop, refusal):
-    server.script("EFEED", page("a", "b"), Error(refusal))
-    connect(server.url).work("mail", "a", lambda event: stop.set(), stop=stop)
-    assert settlement(server).endswith("DELAY 1")
-
-
 def test_options_and_default_names(connect, server):
     for stop in (threading.Event(), threading.Event()):
         server.script("EFEED", page("a"))
@@ -93,14 +86,6 @@ def test_options_and_default_names(connect, server):
         connect(server.url).work("mail", handler=lambda event, stop=stop: stop.set(), **options)
     assert "MAXDELIVERIES 5 FROM LATEST" in server.received("EFEED")[0]
     assert len({poll.split()[3] for poll in server.received("EFEED")}) == 2
-
-
-@pytest.mark.parametrize(("reply", "is_created"), [(0, False), (Error("NOTFOUND no such group"), True)])
-def test_old_server_gets_the_limit_only_for_a_new_group(connect, server, stop, reply, is_created):
-    server.script("EFEED", Error("INVALIDARG expected AFTER, got 'MAXDELIVERIES'"), page("a"))
-    server.script("EGROUP", reply)
-    connect(server.url).work("mail", "a", lambda event: stop.set(), max_deliveries=5, stop=stop)
-    assert ("EGROUP mail MAXDELIVERIES 5" in server.received("EGROUP")) == is_created
 
 
 def test_worker_leaves_through_another_node(connect, server, second_server, stop, monkeypatch):
@@ -221,17 +206,16 @@ def test_slow_handler_holds_its_stream_and_its_outcome_is_remembered():
     clock = SimpleNamespace(now=0)
     schedule = schedule_of("aa", clock)
     event = schedule.begin()
-    assert not schedule.try_seal(can_hold=True)
+    assert not schedule.try_seal()
     clock.now = 1
-    assert not schedule.try_seal(can_hold=False)
-    assert schedule.try_seal(can_hold=True)
+    assert schedule.try_seal()
     assert schedule.holds() == ["HOLD", 0, "a"]
 
     schedule.finish(event, Park("bad"))
-    assert schedule.settlement(can_release=True) == ["ACK", "token", "REJECT", 0, 0, "", "RELEASE"]
+    assert schedule.settlement() == ["ACK", "token", "REJECT", 0, 0, "", "RELEASE"]
     schedule.load(events_of("aa"), "next")
     assert (schedule.begin(), schedule.holds(), schedule.has_outcomes()) == (None, [], False)
-    assert schedule.settlement(can_release=True) == ["ACK", "next", "REJECT", 0, 0, b"bad", "PARK"]
+    assert schedule.settlement() == ["ACK", "next", "REJECT", 0, 0, b"bad", "PARK"]
 
 
 def test_redelivery_of_a_running_stream_waits_and_keeps_its_order():
@@ -240,7 +224,7 @@ def test_redelivery_of_a_running_stream_waits_and_keeps_its_order():
     schedule.finish(schedule.begin())
     second = schedule.begin()
     clock.now = 1
-    assert schedule.try_seal(can_hold=True)
+    assert schedule.try_seal()
     schedule.load(events_of("aaa"), "next")
     assert schedule.begin() is None
     schedule.finish(second)
@@ -254,27 +238,14 @@ def test_busy_worker_does_not_poll_and_unclaimed_outcomes_expire():
     schedule = schedule_of("ab", clock, concurrency=2)
     first, second = schedule.begin(), schedule.begin()
     clock.now = 1
-    assert not schedule.try_seal(can_hold=True)
+    assert not schedule.try_seal()
     schedule.finish(first)
-    assert schedule.try_seal(can_hold=True)
+    assert schedule.try_seal()
     schedule.finish(second)
     for _ in range(200):
         assert schedule.has_outcomes()
         schedule.load([], "next")
     assert not schedule.has_outcomes()
-
-
-def test_refused_hold_waits_for_the_page(server, stop):
-    def refuse(command):
-        stop.set()
-        return Error("INVALIDARG expected AFTER, but got 'HOLD'")
-
-    server.script("EFEED", page("a"), refuse)
-    with Store.connect(server.url) as store:
-        store.work("mail", "a", lambda event: stop.wait(30), concurrency=2, stop=stop)
-    assert "REJECT 0 0  RELEASE HOLD 0 a" in server.received("EFEED")[1]
-    assert len(server.received("EFEED")) == 3
-    assert settlement(server) == ""
 
 
 @pytest.mark.parametrize("concurrency", [1, 2])
@@ -343,10 +314,10 @@ def test_worker_leaves_despite_repeated_cancellation(server):
     [
         [group_info(filter_version=1), group_info()],
         [Error("NOTFOUND no such group")],
-        [Error("INVALIDARG expected FROM, but got 'INFO'")] * 2,
+        [Error("NOPERM no permission")] * 2,
         [group_info(filter_version=1, members=members) for members in (0, 1, 0, 0)],
     ],
-    ids=["rollback", "deletion", "old server", "no members"],
+    ids=["rollback", "deletion", "without EGROUP", "no members"],
 )
 def test_superseded_worker_resumes_without_polling_meanwhile(connect, server, stop, monkeypatch, caplog, replies):
     def lookups():
@@ -356,7 +327,8 @@ def test_superseded_worker_resumes_without_polling_meanwhile(connect, server, st
     monkeypatch.setattr("sierradb._group.monotonic", lambda: 300 * lookups())
     server.script("EFEED", SUPERSEDED, page("a"))
     server.script("EGROUP", *replies)
-    server.script("ESUBS", Error("NOPERM no permission"), [{"group": "mail", "members": [], "filter": {"version": 0}}])
+    listed = {"group": "mail", "members": [], "filter": {"version": 0}, "backoff": 1000}
+    server.script("ESUBS", Error("NOPERM no permission"), [listed])
     connect(server.url).work("mail", "a", lambda event: stop.set(), stop=stop)
     assert (lookups(), len(server.received("EFEED"))) == (len(replies), 3)
     assert "superseded" in caplog.text

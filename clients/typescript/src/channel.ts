@@ -16,7 +16,6 @@ const channelsOfClients = new WeakMap<RedisClient, Channel>();
 /** A connection that is opened on demand, and replaced after a failure. */
 export class Channel implements Transport {
   readonly shortcuts = {
-    consistentScan: new Shortcut(),
     appendMany: new Shortcut(),
     divergenceCheck: new Shortcut(),
   };

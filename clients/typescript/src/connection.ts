@@ -9,6 +9,7 @@ import { MAX_TIMER_MS } from "./arguments.js";
 import type { Endpoint, Fault } from "./endpoints.js";
 import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
 import type { Command, Reply } from "./protocol.js";
+import { checkServerVersion } from "./server-version.js";
 import type { Caller, Link } from "./transport.js";
 
 /** A node counts as silent if a caller gives up after this time without any reply. */
@@ -124,18 +125,18 @@ export class Connection implements Link {
 
   private async open(): Promise<void> {
     await this.watch(this.client.connect());
-    this.guardsTransactions = await this.probeTransactions();
+    [, this.guardsTransactions] = await Promise.all([
+      checkServerVersion(this),
+      this.permitsMulti(),
+    ]);
     if (this.state === "opening") this.state = "ready";
   }
 
-  /**
-   * Returns whether the user may run MULTI, and the server rejects the commands behind a rejected
-   * MULTI. It does since 0.7.0, which also added START to EGROUP. Many users may not run INFO.
-   */
-  private async probeTransactions(): Promise<boolean> {
+  /** A proxy may split a pipeline, so the server cannot reject all writes behind a rejected MULTI. */
+  private async permitsMulti(): Promise<boolean> {
     try {
-      const [syntax] = await this.send([["COMMAND", "DOCS", "EGROUP"], ["MULTI"], ["EXEC"]]);
-      return contains(syntax, "START");
+      await this.send([["MULTI"], ["EXEC"]]);
+      return true;
     } catch (error) {
       if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return false;
       throw error;
@@ -198,8 +199,4 @@ function translate(cause: unknown): SierraError {
   // A host with several addresses fails with an AggregateError, which has no message.
   const details = cause instanceof AggregateError ? cause.errors.join(", ") : String(cause);
   return new SierraError(`CONNECTION ${details}`, { cause });
-}
-
-function contains(reply: Reply, word: string): boolean {
-  return Array.isArray(reply) ? reply.some((item) => contains(item, word)) : String(reply) === word;
 }

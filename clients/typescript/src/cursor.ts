@@ -12,7 +12,7 @@ export class Overtaken extends TrimmedError {
 /** Reads a stream page by page, up to the version that the first page has reported. */
 export class Cursor implements StreamState {
   readonly exists: boolean;
-  readonly partitionKey?: string;
+  readonly partitionKey: string;
   /** Whether the stream has all events of its generation. Each page can change this to false. */
   isComplete: boolean;
 
@@ -31,12 +31,8 @@ export class Cursor implements StreamState {
 
   /** Reads the first page from the version `start`. The cursor never passes the version `limit`. */
   static async open(call: Call, stream: string, start = 0n, limit?: bigint): Promise<Cursor> {
-    let scan = await scanAfter(call, stream, start - 1n);
-    const version = limit !== undefined && limit < scan.leaderVersion ? limit : scan.leaderVersion;
-    while (scan.replicaVersion < version) {
-      await call.awaitReplica();
-      scan = await scanAfter(call, stream, start - 1n);
-    }
+    const scan = await scanAfter(call, stream, start - 1n);
+    const version = limit !== undefined && limit < scan.version ? limit : scan.version;
     return new Cursor(call, stream, start, version, scan);
   }
 
@@ -54,7 +50,7 @@ export class Cursor implements StreamState {
       const rows = between(scan.rows, next, this.version);
       const hasGap = rows.length === 0 || BigInt(rows.length) <= newest(rows) - next;
       if (hasGap) await this.checkNotOvertaken(next);
-      if (scan.replicaVersion < this.version || rows.length === 0) {
+      if (scan.version < this.version || rows.length === 0) {
         await this.call.awaitReplica();
       } else {
         if (hasGap || scan.oldest > scan.begins) this.isComplete = false;
@@ -67,8 +63,8 @@ export class Cursor implements StreamState {
 
   /** Scans again, because the versions in a reply can be older than its events. */
   private async checkNotOvertaken(next: bigint): Promise<void> {
-    const { oldest, replicaVersion } = await scanAfter(this.call, this.stream, next - 1n);
-    if (replicaVersion >= next && (oldest === EMPTY || oldest > next)) {
+    const { oldest, version } = await scanAfter(this.call, this.stream, next - 1n);
+    if (version >= next && (oldest === EMPTY || oldest > next)) {
       throw new Overtaken(`TRIMMED ${this.stream} was trimmed or deleted during the fold`);
     }
   }

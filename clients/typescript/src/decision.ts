@@ -124,7 +124,7 @@ function outcomeOf({ result, versions }: Receipt, repeated: boolean): Outcome<un
   return { result, versions: Object.fromEntries(entries), repeated };
 }
 
-/** Hides the positions from comparisons and JSON, which programs for 0.8.0 apply to an outcome. */
+/** Hides the positions from comparisons and JSON of an outcome. */
 function withPositions<T>(
   outcome: Outcome<T>,
   { readPositions }: Pick<Attempt<NewEvent>, "readPositions">,

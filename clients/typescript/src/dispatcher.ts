@@ -33,12 +33,12 @@ export class Dispatcher<E extends NewEvent> {
 
   /**
    * Handles events until the worker should poll, and returns the first failed or unfinished event
-   * of each stream. Handlers can still be running only if `mayHold`. Another call continues.
+   * of each stream. Handlers can still be running. Another call continues.
    */
-  async run(mayHold: boolean): Promise<(Delivery<E> & Rejection)[]> {
+  async run(): Promise<(Delivery<E> & Rejection)[]> {
     for (;;) {
       this.advance();
-      const waitMs = this.timeUntilPoll(mayHold);
+      const waitMs = this.timeUntilPoll();
       if (waitMs <= 0) break;
       await this.handlers.awaitReturn(waitMs);
     }
@@ -73,10 +73,10 @@ export class Dispatcher<E extends NewEvent> {
     }
   }
 
-  private timeUntilPoll(mayHold: boolean): number {
+  private timeUntilPoll(): number {
     const { running, hasFreeSlot } = this.handlers;
     if (running.size === 0) return 0;
-    if (!mayHold || this.stop.aborted || !hasFreeSlot || running.size > MAX_HOLDS) return Infinity;
+    if (this.stop.aborted || !hasFreeSlot || running.size > MAX_HOLDS) return Infinity;
     const isPageRunning = [...this.open].some(({ streamKey }) => running.has(streamKey));
     return isPageRunning ? this.lastBegunAt + PATIENCE_MS - performance.now() : 0;
   }

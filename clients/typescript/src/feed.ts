@@ -61,7 +61,7 @@ export function filterArguments(options: FeedOptions): Command {
 export function startArguments(start?: Start): Command {
   if (start === undefined) return [];
   if (typeof start === "string") return ["FROM", start.toUpperCase()];
-  return ["FROM", "TIME", `${start.getTime()}`];
+  return ["FROM", "TIME", start.toISOString()];
 }
 
 export function followArguments(options: FollowOptions): Command {

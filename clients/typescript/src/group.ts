@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { Call } from "./call.js";
 import type { Channel } from "./channel.js";
 import { hasCode, RetryTimeoutError, SierraError } from "./errors.js";
@@ -15,7 +14,7 @@ interface GroupInfo {
   members: number;
   /** 0 if the group has no limit. */
   maxDeliveries: number;
-  backoffMs?: number;
+  backoffMs: number;
 }
 
 /** Compares a consumer group's settings with a worker's, without joining the group. */
@@ -65,10 +64,10 @@ export class Group {
     if (!info || info instanceof SierraError || info.maxDeliveries === wanted) return true;
     const name = /^[\w.:-]+$/.test(this.name) ? this.name : JSON.stringify(this.name);
     // Without BACKOFF, the command would reset the group's backoff.
-    const backoff = info.backoffMs === undefined ? "" : ` BACKOFF ${info.backoffMs}`;
+    const remedy = `EGROUP ${name} MAXDELIVERIES ${wanted} BACKOFF ${info.backoffMs}`;
     this.warn(
       `keeps its delivery limit (${info.maxDeliveries || "none"}), although maxDeliveries is ` +
-        `${wanted}. To change the limit, run: EGROUP ${name} MAXDELIVERIES ${wanted}${backoff}`,
+        `${wanted}. To change the limit, run: ${remedy}`,
     );
     return true;
   }
@@ -78,7 +77,8 @@ export class Group {
     const call = new Call(this.channel, LOOKUP_TIMEOUT_MS);
     const unsubscribe = onAbort(this.stop, () => call.end());
     try {
-      return await this.readInfo(call);
+      const [info] = await call.read([["EGROUP", this.name, "INFO"]]);
+      return decodeInfo(info);
     } catch (error) {
       if (error instanceof SierraError) return error.code === "NOTFOUND" ? undefined : error;
       throw error;
@@ -88,32 +88,16 @@ export class Group {
     }
   }
 
-  private async readInfo(call: Call): Promise<GroupInfo> {
-    try {
-      const [info] = await call.read([["EGROUP", this.name, "INFO"]]);
-      return decodeInfo(info, field(info, "filter_version"), field(info, "members"));
-    } catch (error) {
-      if (error instanceof RetryTimeoutError || hasCode(error, "NOTFOUND")) throw error;
-    }
-    // A node before 0.9.0 has only a list, which can omit groups. EXTEND tests whether one exists.
-    await call.read([["EGROUP", this.name, "EXTEND", randomUUID(), "1"]]);
-    const [groups] = await call.read([["ESUBS", "GROUPS"]]);
-    const group = (groups as Reply[]).find((each) => String(field(each, "group")) === this.name);
-    if (!group) throw new SierraError("ERR ESUBS GROUPS omits the group");
-    const members = field(group, "members") as Reply[];
-    return decodeInfo(group, field(field(group, "filter") ?? [], "version"), members.length);
-  }
-
   private warn(text: string): void {
     console.warn("sierradb: the group %j %s", this.name, text);
   }
 }
 
-function decodeInfo(settings: Reply, filterVersion: Reply, members: Reply): GroupInfo {
+function decodeInfo(info: Reply): GroupInfo {
   return {
-    filterVersion: Number(filterVersion),
-    members: Number(members),
-    maxDeliveries: Number(field(settings, "max_deliveries")),
-    backoffMs: (field(settings, "backoff") as number | null) ?? undefined,
+    filterVersion: Number(field(info, "filter_version")),
+    members: Number(field(info, "members")),
+    maxDeliveries: Number(field(info, "max_deliveries")),
+    backoffMs: Number(field(info, "backoff")),
   };
 }

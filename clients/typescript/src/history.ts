@@ -1,8 +1,7 @@
 import { checkCount } from "./arguments.js";
 import type { Call } from "./call.js";
-import { hasCode } from "./errors.js";
 import { type Row, SCAN_FIELDS } from "./events.js";
-import { type Command, EMPTY, field, type Reply, versionOf } from "./protocol.js";
+import { type Command, EMPTY, field, versionOf } from "./protocol.js";
 
 const PAGE_SIZE = 1000;
 
@@ -19,7 +18,7 @@ export interface StreamState {
   readonly version: bigint;
   /** Whether the stream had events. A deletion changes this, but not the version. */
   readonly exists: boolean;
-  /** Only a consistent scan reports the key. */
+  /** Absent if the state does not come from a scan. */
   readonly partitionKey?: string;
 }
 
@@ -29,17 +28,17 @@ export interface History extends StreamState {
   readonly isComplete: boolean;
 }
 
-/** The reply to one round trip. Without CONSISTENT, all but `leaderVersion` can be stale. */
+/** The reply to a consistent scan. */
 export interface Scan {
-  leaderVersion: bigint;
-  replicaVersion: bigint;
+  /** The last version of the stream. */
+  version: bigint;
   /** The first version since the stream was last deleted. */
   begins: bigint;
   /** The version of the oldest remaining event, or EMPTY. */
   oldest: bigint;
   rows: Row[];
   hasMore: boolean;
-  partitionKey?: string;
+  partitionKey: string;
 }
 
 /** Reads a range. Given an earlier history of that range, fetches only the later events. */
@@ -60,14 +59,14 @@ export async function readHistory(
   // The newest known event reveals an erasure, a deletion or a restore.
   if (overlap && !isSameEvent(overlap, scan.rows.at(0))) return readHistory(call, stream, range);
 
-  // Later versions are ignored, since a replica may never reach the end of a busy stream.
-  const version = scan.leaderVersion;
+  // Later versions are ignored, since a read may never reach the end of a busy stream.
+  const version = scan.version;
   const skipped = last === undefined ? after : max(after, version - BigInt(last));
   for (;;) {
     rows.push(...scan.rows);
     const position = max(skipped, newest(rows));
     const exists = scan.oldest !== EMPTY && scan.oldest <= version;
-    if (scan.replicaVersion >= version && (position >= version || !exists)) {
+    if (scan.version >= version && (position >= version || !exists)) {
       const remaining = exists ? between(rows, max(skipped + 1n, scan.oldest), version) : [];
       const expectedCount = version - max(skipped, scan.begins - 1n);
       const isForeignVersion = after !== EMPTY && (after < scan.begins || after > version);
@@ -86,26 +85,7 @@ export async function readVersions(call: Call, streams: readonly string[]): Prom
 }
 
 function scanFirst(call: Call, stream: string, after: bigint, last?: number): Promise<Scan> {
-  if (last !== undefined) return scanLast(call, stream, last);
-  if (after !== EMPTY) return scanAfter(call, stream, after);
-  const command = scanCommand(stream, "0", "+", PAGE_SIZE);
-  return scanConsistently(call, command, () => scanFromStart(call, stream, command));
-}
-
-/** Omits ESLIFE, because a stream that has version 0 was neither trimmed nor deleted. */
-async function scanFromStart(call: Call, stream: string, command: Command): Promise<Scan> {
-  const [version, page] = await call.read([["ESVER", stream], command]);
-  const rows = field(page, "events") as Row[];
-  const isIntact = rows.at(0)?.[0] === 0;
-  // Any other stream with events needs a further scan, which includes ESLIFE.
-  return {
-    leaderVersion: versionOf(version),
-    replicaVersion: isIntact ? newest(rows) : EMPTY,
-    begins: 0n,
-    oldest: 0n,
-    rows,
-    hasMore: !isIntact || Boolean(field(page, "has_more")),
-  };
+  return last === undefined ? scanAfter(call, stream, after) : scanLast(call, stream, last);
 }
 
 export function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
@@ -116,12 +96,12 @@ export function scanAfter(call: Call, stream: string, version: bigint): Promise<
 async function scanLast(call: Call, stream: string, count: number): Promise<Scan> {
   const scan = await scanPage(call, stream, "+", "-", Math.min(count, PAGE_SIZE));
   const rows = scan.rows.reverse();
-  const firstWanted = scan.leaderVersion - BigInt(count) + 1n;
+  const firstWanted = scan.version - BigInt(count) + 1n;
   const reachesBack = !scan.hasMore || rows.some(([version]) => version <= firstWanted);
   return { ...scan, rows: reachesBack ? rows : [] };
 }
 
-export function scanPage(
+export async function scanPage(
   call: Call,
   stream: string,
   start: string,
@@ -129,41 +109,14 @@ export function scanPage(
   count: number,
 ): Promise<Scan> {
   const command = scanCommand(stream, start, end, count);
-  return scanConsistently(call, command, async () => {
-    const [version, life, page] = await call.read([["ESVER", stream], ["ESLIFE", stream], command]);
-    return decodeScan(version, life, page);
-  });
-}
-
-/** Scans with the option CONSISTENT, or uses the fallback for a node before 0.9.0. */
-async function scanConsistently(
-  call: Call,
-  command: Command,
-  fallback: () => Promise<Scan>,
-): Promise<Scan> {
-  const { consistentScan } = call.shortcuts;
-  if (!consistentScan.isAvailable) return fallback();
-  try {
-    const [page] = await call.read([[...command, "CONSISTENT"]]);
-    return decodeScan(field(page, "last_version"), page, page);
-  } catch (error) {
-    const isUnknownOption =
-      hasCode(error, "INVALIDARG") && error.message.includes("or end of input");
-    if (!isUnknownOption) throw error;
-    consistentScan.suspend();
-    return fallback();
-  }
-}
-
-function decodeScan(version: Reply, life: Reply, page: Reply): Scan {
+  const [page] = await call.read([[...command, "CONSISTENT"]]);
   return {
-    leaderVersion: versionOf(version),
-    replicaVersion: versionOf(field(life, "last_version")),
-    begins: versionOf(field(life, "begins")),
-    oldest: versionOf(field(life, "first_version")),
+    version: versionOf(field(page, "last_version")),
+    begins: versionOf(field(page, "begins")),
+    oldest: versionOf(field(page, "first_version")),
     rows: field(page, "events") as Row[],
     hasMore: Boolean(field(page, "has_more")),
-    partitionKey: field(page, "partition_key")?.toString(),
+    partitionKey: String(field(page, "partition_key")),
   };
 }
 

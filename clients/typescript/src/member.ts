@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import { hasCode } from "./errors.js";
 import {
   awaitEvents,
   type FeedOptions,
@@ -23,9 +22,6 @@ export interface Hold {
   stream: string;
 }
 
-/** A node before 0.9.0 has made a poll with holds fail, before the poll had any effect. */
-export class HoldUnsupported extends Error {}
-
 export interface MemberOptions extends FeedOptions {
   /** The member's name, which no other running member may have. The default is unique. */
   name?: string;
@@ -41,11 +37,11 @@ export interface Settlement {
   rejections: readonly Rejection[];
 }
 
-/** The commands of a group member, with their replacements for servers before 0.8.0. */
+/** The commands of a group member. */
 export class Member {
   private readonly name: string;
   private readonly selection: Command;
-  private maxDeliveries?: number;
+  private readonly maxDeliveries?: number;
 
   constructor(
     private readonly group: string,
@@ -77,49 +73,16 @@ export class Member {
     return Boolean(reply);
   }
 
-  private async send(connection: Link, action: Command, settlement?: Settlement): Promise<Reply[]> {
-    let canRelease = true;
-    for (;;) {
-      try {
-        return await connection.send([this.command(action, settlement, canRelease)]);
-      } catch (error) {
-        if (!hasCode(error, "INVALIDARG", "TRYAGAIN")) throw error;
-        if (action[0] === "HOLD" && error.message.includes("HOLD")) throw new HoldUnsupported();
-        if (canRelease && error.message.includes("RELEASE")) {
-          canRelease = false;
-        } else if (this.maxDeliveries !== undefined && error.message.includes("'MAXDELIVERIES'")) {
-          await this.createGroupIfMissing(connection);
-          this.maxDeliveries = undefined;
-        } else {
-          throw error;
-        }
-      }
-    }
-  }
-
-  private command(
-    action: Command,
-    settlement: Settlement | undefined,
-    canRelease: boolean,
-  ): Command {
+  private send(connection: Link, action: Command, settlement?: Settlement): Promise<Reply[]> {
     const words: Command = ["EFEED", "GROUP", this.group, this.name];
     if (settlement) {
       words.push("ACK", settlement.token);
       for (const rejection of settlement.rejections) {
-        words.push(...rejectionArguments(rejection, canRelease));
+        words.push(...rejectionArguments(rejection));
       }
     }
     if (this.maxDeliveries !== undefined) words.push("MAXDELIVERIES", `${this.maxDeliveries}`);
-    return [...words, ...action, ...this.selection];
-  }
-
-  private async createGroupIfMissing(connection: Link): Promise<void> {
-    try {
-      await this.extend(connection, 1); // needs no permission that a member lacks
-    } catch (error) {
-      if (!hasCode(error, "NOTFOUND")) throw error;
-      await connection.send([["EGROUP", this.group, "MAXDELIVERIES", `${this.maxDeliveries}`]]);
-    }
+    return connection.send([[...words, ...action, ...this.selection]]);
   }
 }
 

@@ -24,14 +24,9 @@ export type Rejection = Pick<Event, "partition" | "sequence"> & Verdict;
 
 export type Verdict = { kind: "released" } | { kind: "failed"; error: unknown };
 
-/** Without `canRelease`, the shortest delay replaces a release, which needs 0.8.0 on all nodes. */
-export function rejectionArguments(rejection: Rejection, canRelease: boolean): Command {
+export function rejectionArguments(rejection: Rejection): Command {
   const words = ["REJECT", `${rejection.partition}`, `${rejection.sequence}`];
-  if (rejection.kind === "released") {
-    return canRelease
-      ? [...words, "", "RELEASE"]
-      : [...words, "the worker has returned the event", "DELAY", "1"];
-  }
+  if (rejection.kind === "released") return [...words, "", "RELEASE"];
   const { error } = rejection;
   words.push(describe(error).slice(0, MAX_REASON_LENGTH));
   if (error instanceof Park) {

@@ -2,7 +2,7 @@ const SUSPENSION_MS = 60_000;
 
 /**
  * A command or option that the client can do without, and is suspended if the server rejects it. A
- * suspension expires, because releases and permissions change.
+ * suspension expires, because permissions change.
  */
 export class Shortcut {
   private resumesAt?: number;

@@ -61,16 +61,15 @@ export class Snapshots {
     { every = DEFAULT_EVERY, version = 1 }: SnapshotOptions,
   ): Promise<Snapshots | undefined> {
     const head = await scanPage(context.call, stream, "+", "-", 1);
-    const { leaderVersion, begins, oldest, partitionKey } = head;
-    if (oldest !== begins || leaderVersion - begins + 1n < every) return undefined;
+    const { version: headVersion, begins, oldest, partitionKey } = head;
+    if (oldest !== begins || headVersion - begins + 1n < every) return undefined;
     try {
-      if (partitionKey === undefined) throw new SierraError("UNSUPPORTED the node predates 0.9.0");
       if (!isApplicationStream(stream)) {
         throw new SierraError("INVALIDARG the stream is a system stream or holds snapshots");
       }
       const format = new SnapshotFormat(initial, evolve, version, context.parser);
       const headId = String(head.rows.at(0)?.[4]);
-      return new Snapshots(context, stream, partitionKey, leaderVersion, headId, every, format);
+      return new Snapshots(context, stream, partitionKey, headVersion, headId, every, format);
     } catch (error) {
       warn(context.call, "use snapshots", stream, error);
       return undefined;

@@ -18,7 +18,7 @@ export interface Link {
   close(): void;
 }
 
-type ShortcutName = "consistentScan" | "appendMany" | "divergenceCheck";
+type ShortcutName = "appendMany" | "divergenceCheck";
 
 /** The way from a store to its events: a `Channel`, or the memory of the process. */
 export interface Transport {

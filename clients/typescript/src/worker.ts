@@ -7,9 +7,8 @@ import type { NewEvent } from "./events.js";
 import type { Page, Poller } from "./feed.js";
 import { Group } from "./group.js";
 import { type Delivery, type Handler, type HandlerOptions, Handlers } from "./handlers.js";
-import { type Hold, HoldUnsupported, MAX_HOLDS, Member, type MemberOptions } from "./member.js";
+import { type Hold, MAX_HOLDS, Member, type MemberOptions } from "./member.js";
 import type { Rejection } from "./rejections.js";
-import { Shortcut } from "./shortcut.js";
 import { abortAfter } from "./signals.js";
 import type { Tracer } from "./tracing.js";
 import type { Link } from "./transport.js";
@@ -39,7 +38,6 @@ export class Worker<E extends NewEvent> {
   private readonly member: Member;
   private readonly group: Group;
   private readonly handlers: Handlers<E>;
-  private readonly holding = new Shortcut();
   private readonly cancel = new AbortController();
   /** The dispatcher of the page that `settlement` reports. */
   private dispatcher: Dispatcher<E>;
@@ -122,7 +120,6 @@ export class Worker<E extends NewEvent> {
           const { streamKey } = rejection;
           if (!unsettled.has(streamKey) && holds.size < MAX_HOLDS) holds.set(streamKey, rejection);
         }
-        if (!this.holding.isAvailable) holds.clear();
         await this.dispatch(await this.poll([...holds.values()], limit));
       }
     } catch (error) {
@@ -133,7 +130,7 @@ export class Worker<E extends NewEvent> {
     }
   }
 
-  /** Returns undefined at the limit, if the holds are unsupported, or if the worker is superseded. */
+  /** Returns undefined at the limit, or if the worker is superseded. */
   private async poll(holds: readonly Hold[], limit: AbortSignal): Promise<Page<E> | undefined> {
     const count = Math.max(MIN_PAGE_SIZE, this.options.concurrency ?? 1);
     this.isSuperseded = false;
@@ -142,14 +139,9 @@ export class Worker<E extends NewEvent> {
         this.member.poll(connection, count, holds, this.settlement),
       );
     } catch (error) {
-      if (error instanceof HoldUnsupported) {
-        this.holding.suspend();
-      } else if (this.group.hasSuperseded(error)) {
-        this.isSuperseded = true;
-        this.dispatcher.abandon();
-      } else {
-        throw error;
-      }
+      if (!this.group.hasSuperseded(error)) throw error;
+      this.isSuperseded = true;
+      this.dispatcher.abandon();
       return undefined;
     }
   }
@@ -171,7 +163,7 @@ export class Worker<E extends NewEvent> {
       extension = undefined;
     }, EXTENSION_INTERVAL_MS);
     try {
-      const rejections = await dispatcher.run(this.holding.isAvailable);
+      const rejections = await dispatcher.run();
       if (token !== undefined) this.settlement = { token, rejections };
     } finally {
       clearInterval(timer);

@@ -10,6 +10,7 @@ import {
   FakeNode,
   inTurn,
   LOGIN_PROBE,
+  page,
   row,
   setUp,
   SILENCE,
@@ -104,7 +105,7 @@ describe("failover", () => {
   });
 
   for (const [command, call] of Object.entries({
-    ESVER: (store, signal) => store.read("a", { signal }),
+    ESCAN: (store, signal) => store.read("a", { signal }),
     EAPPEND: (store, signal) => store.append("a", EVENTS, { signal }),
     EFEED: (store, signal) => store.follow("", { signal }).next(),
   })) {
@@ -126,8 +127,10 @@ describe("failover", () => {
     });
   }
 
-  test("a node that keeps lagging is left", async (t) => {
-    const { second, store } = await connectToBoth(t, { ESVER: () => 0 });
+  test("a node that lacks the last event is left", async (t) => {
+    const { second, store } = await connectToBoth(t, {
+      ESCAN: () => page([], { last_version: 0 }),
+    });
     second.rows = [row(0)];
     assert.equal((await store.read("a")).length, 1);
   });
@@ -142,9 +145,9 @@ describe("failover", () => {
 
   test("connect skips a node that drops the login, and reports a wrong password", async (t) => {
     const { node } = await setUp(t);
-    const broken = await FakeNode.start(t, { COMMAND: () => DISCONNECT });
+    const broken = await FakeNode.start(t, { INFO: () => DISCONNECT });
     await (await Store.connect([broken.url, node.url])).close();
-    assert.equal(node.received("COMMAND").length, 1);
+    assert.equal(node.received("INFO").length, 1);
 
     const refuse = () => new Error("WRONGPASS invalid username-password pair");
     const locked = await FakeNode.start(t, { AUTH: refuse, HELLO: refuse });
@@ -192,10 +195,36 @@ for (const waitedMs of [0, 2000]) {
   });
 }
 
+for (const version of ["0.9.0", "0.9.12-SNAPSHOT", "0.2.0"]) {
+  test(`a server of ${version} is rejected without a retry`, async (t) => {
+    const node = await FakeNode.start(t, { INFO: () => `sierradb_version:${version}` });
+    await assert.rejects(Store.connect(node.url), {
+      code: "ERR",
+      message:
+        `ERR the server runs SierraDB ${version}, which is too old: ` +
+        "upgrade the server to 0.10.0 or later",
+    });
+    assert.equal(node.received("INFO").length, 1);
+  });
+}
+
+for (const info of [
+  "sierradb_version:0.10.0-SNAPSHOT",
+  "sierradb_version:1.0.0-rc.1",
+  "sierradb_version:dev",
+  new Error("NOPERM denied"),
+]) {
+  test(`a server that reports ${info} is accepted`, async (t) => {
+    const { store, node } = await setUp(t, { INFO: () => info });
+    await store.append("a", [...EVENTS, ...EVENTS]);
+    assert.equal(node.roundTrips.length, 1);
+  });
+}
+
 test("a burst of calls opens one connection", async (t) => {
-  const { store, node } = await setUp(t, { ESVER: inTurn(DISCONNECT) });
+  const { store, node } = await setUp(t, { ESCAN: inTurn(DISCONNECT) });
   await Promise.all(Array.from({ length: 100 }, () => store.read("a")));
-  assert.equal(node.received("COMMAND").length, 1);
+  assert.equal(node.received("INFO").length, 1);
 });
 
 test("a blocked poll delays no request, and close ends both", async (t) => {

@@ -70,6 +70,8 @@ function contract(open, pass) {
       () => store.append("ö".repeat(128), [ADDED]),
       () => store.append("$erased", [ADDED]),
       () => store.append(stream, [ADDED, { name: "ö".repeat(128) }]),
+      () => store.append(stream, [{ name: '{"total":12}' }]),
+      () => store.append(stream, [{ name: "EXPECTED_VERSION" }]),
       () => store.append(stream, [ADDED, { ...ADDED, id: "17" }]),
       () => store.append(stream, Array(2).fill({ ...ADDED, id: randomUUID() })),
       () => store.append(stream, [ADDED], { expected: 2n ** 64n }),

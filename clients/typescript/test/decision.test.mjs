@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { inTurn, LOGIN_PROBE, row, setUp } from "./fake-node.mjs";
+import { inTurn, page, row, setUp } from "./fake-node.mjs";
 
 const ADDED = { name: "Added" };
 
@@ -13,39 +13,19 @@ describe("round trips", () => {
   });
 
   for (const length of [1, 12]) {
-    for (const release of ["0.8.0", "0.9.0"]) {
-      test(`a decision on ${length} streams takes two with ${release}`, async (t) => {
-        const { store, node } = await setUp(t);
-        node.isUpgraded = release === "0.9.0";
-        await store.read("a"); // detects the release
-        node.roundTrips.length = 0;
-        node.rows = [row(0)];
-        await store.decide(async (tx) => {
-          await Promise.all(Array.from({ length }, (_, i) => tx.read(`a${i}`)));
-          tx.append("a0", ADDED);
-        });
-        assert.equal(node.roundTrips.length, 2);
+    test(`a decision on ${length} streams takes two`, async (t) => {
+      const { store, node } = await setUp(t);
+      node.rows = [row(0)];
+      await store.decide(async (tx) => {
+        await Promise.all(Array.from({ length }, (_, i) => tx.read(`a${i}`)));
+        tx.append("a0", ADDED);
       });
-    }
+      assert.equal(node.roundTrips.length, 2);
+    });
   }
-
-  test("a server that hides its version gets an empty transaction first", async (t) => {
-    const { store, node } = await setUp(t, { COMMAND: () => new Error("NOPERM denied") });
-    await store.append("a", [ADDED, ADDED]);
-    assert.equal(node.roundTrips.length, 2);
-  });
 
   test("a user without MULTI sends no write", async (t) => {
     const { store, node } = await setUp(t, { MULTI: () => new Error("NOPERM denied") });
-    await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });
-    assert.deepEqual(node.received("EAPPEND"), []);
-  });
-
-  test("a server before 0.7.0 gets no write behind a rejected MULTI", async (t) => {
-    const { store, node } = await setUp(t, {
-      COMMAND: () => ({ egroup: { arguments: [{ token: "LATEST" }] } }),
-      MULTI: inTurn("OK", new Error("NOPERM revoked")),
-    });
     await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });
     assert.deepEqual(node.received("EAPPEND"), []);
   });
@@ -53,7 +33,7 @@ describe("round trips", () => {
 
 test("after a conflict, a decision fetches only new events, and sees none of its changes", async (t) => {
   const { store, node } = await setUp(t, {
-    EXEC: inTurn(LOGIN_PROBE, new Error("EXECABORT WRONGVER changed")),
+    EMAPPEND: inTurn(new Error("WRONGVER changed")),
   });
   node.rows = [row(0), row(1)];
   const seen = [];
@@ -76,7 +56,7 @@ test("after a conflict, known events are parsed before the read", async (t) => {
   const parse = t.mock.fn(JSON.parse);
   const parsedBeforeScan = [];
   const script = {
-    EXEC: inTurn(LOGIN_PROBE, new Error("EXECABORT WRONGVER changed")),
+    EMAPPEND: inTurn(new Error("WRONGVER changed")),
     ESCAN: () => void parsedBeforeScan.push(parse.mock.callCount()),
   };
   const { store, node } = await setUp(t, script, { parse });
@@ -89,43 +69,24 @@ test("after a conflict, known events are parsed before the read", async (t) => {
   assert.equal(parse.mock.callCount(), 4);
 });
 
-test("only a stream without version 0 needs ESLIFE", async (t) => {
+test("a deleted stream is complete, but a trimmed stream is not", async (t) => {
   const { store, node } = await setUp(t, {
-    ESLIFE: inTurn({ begins: 2, first_version: 2, last_version: 2 }),
+    ESCAN: inTurn(page([row(2)], { begins: 2, first_version: 2 })),
   });
   const count = () => store.decide(async (tx) => (await tx.read("a")).length);
-  assert.equal(await count(), 0);
-  node.rows = [row(0)];
-  assert.equal(await count(), 1);
-  assert.deepEqual(node.received("ESLIFE"), []);
-
   node.rows = [row(2)];
   assert.equal(await count(), 1); // deleted, by the scripted reply
   await assert.rejects(count(), { code: "TRIMMED" });
 });
 
-test("a read waits until a lagging node has the leader's version", async (t) => {
+test("a read waits for a missing last event, and ends at its first version", async (t) => {
   const { store, node } = await setUp(t, {
-    ESVER: inTurn(1),
-    ESLIFE: inTurn({ begins: 0, first_version: null, last_version: null }),
-    ESCAN: inTurn({ events: [] }, { events: [row(0)] }),
+    ESCAN: inTurn(page([row(0)], { last_version: 1 }), page([], { last_version: 1 })),
   });
   node.rows = [row(0), row(1), row(2)];
   assert.deepEqual(
     (await store.read("a")).map((event) => event.version),
     [0n, 1n],
-  );
-});
-
-test("a read of the last event is not misled by a concurrent append", async (t) => {
-  const { store, node } = await setUp(t, {
-    ESVER: inTurn(1),
-    ESCAN: inTurn({ has_more: 1, events: [row(2)] }),
-  });
-  node.rows = [row(0), row(1), row(2)];
-  assert.deepEqual(
-    (await store.read("a", { last: 1 })).map((event) => event.version),
-    [1n],
   );
 });
 

@@ -10,14 +10,18 @@ export const DISCONNECT = Symbol("closes the connection");
 /** The reply to the EXEC with which a new connection tests its permissions. */
 export const LOGIN_PROBE = [];
 
-const UNKNOWN_OPTION = new Error("INVALIDARG unexpected string: expected FORMAT or end of input");
-
 /** Returns an event as ESCAN and EFEED do. */
 export function row(
   version,
   { stream = "a", sequence = version, payload = "{}", metadata = "" } = {},
 ) {
   return [version, "Added", payload, metadata, `id-${sequence}`, 0, 0, sequence, stream];
+}
+
+/** Returns the reply to a consistent scan. By default, the rows end the stream. */
+export function page(rows, fields) {
+  const life = { begins: 0, first_version: 0, last_version: rows.at(-1)?.[0] ?? null };
+  return { has_more: 0, events: rows, partition_key: "key", ...life, ...fields };
 }
 
 export async function until(condition) {
@@ -60,9 +64,6 @@ export class FakeNode {
   sockets = new Set();
   /** The events of every stream. Appends do not change them. */
   rows = [];
-  /** Whether the node plays 0.9.0. Otherwise it rejects consistent scans, and only counts them. */
-  isUpgraded = false;
-  rejectedScans = 0;
 
   static async start(t, script = {}) {
     const node = new FakeNode();
@@ -88,13 +89,8 @@ export class FakeNode {
     socket.setEncoding("utf8").on("data", (text) => {
       session.input += text;
       const commands = takeCommands(session);
-      this.roundTrips.push(commands.filter((command) => !this.#rejects(command)));
+      this.roundTrips.push(commands);
       for (const command of commands) {
-        if (this.#rejects(command)) {
-          this.rejectedScans++;
-          if (!session.isSilent) socket.write(encode(UNKNOWN_OPTION, session.resp));
-          continue;
-        }
         const defaultReply = this.#execute(command, session);
         const reply = script[command[0]]?.(command) ?? defaultReply;
         session.isSilent ||= reply === SILENCE;
@@ -102,10 +98,6 @@ export class FakeNode {
         else if (!session.isSilent) socket.write(encode(reply, session.resp));
       }
     });
-  }
-
-  #rejects(command) {
-    return !this.isUpgraded && command.at(-1) === "CONSISTENT";
   }
 
   #execute(command, session) {
@@ -121,24 +113,18 @@ export class FakeNode {
     return queued.map((each) => this.#reply(each));
   }
 
-  #reply([name, , start, ...options]) {
+  #reply([name, , start]) {
     const last = this.rows.at(-1)?.[0] ?? null;
     switch (name) {
-      case "COMMAND":
-        return { egroup: { arguments: [{ token: "START" }] } };
+      case "INFO":
+        return "sierradb_version:0.10.0";
       case "ESVER":
         return last;
-      case "ESLIFE":
-        return { begins: 0, first_version: this.rows[0]?.[0] ?? null, last_version: last };
       case "ESCAN":
-        return {
-          has_more: 0,
-          events: this.rows.filter(([version]) => version >= Number(start)),
-          ...(options.includes("CONSISTENT") && {
-            ...this.#reply(["ESLIFE"]),
-            partition_key: "key",
-          }),
-        };
+        return page(
+          this.rows.filter(([version]) => version >= Number(start)),
+          { first_version: this.rows[0]?.[0] ?? null, last_version: last },
+        );
       case "EMAPPEND":
         return { events: [this.#reply(["EAPPEND"])] };
       case "EAPPEND":

@@ -7,7 +7,7 @@ import { createClient } from "redis";
 import { RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
 import { Connection } from "../dist/connection.js";
 import { field } from "../dist/protocol.js";
-import { inTurn, row, setUp } from "./fake-node.mjs";
+import { row, setUp } from "./fake-node.mjs";
 
 const urls = process.env.STORE_URL?.split(",");
 const snapshots = { every: 3 };
@@ -55,18 +55,6 @@ test("fold rejects bad arguments and an evolve that returns no state", async (t)
     store.decide((tx) => void tx.fold("a", 0, count)),
     /has not awaited/,
   );
-});
-
-test("on a node before 0.9.0, fold waits for the replica and uses no snapshots", async (t) => {
-  const empty = { begins: 0, first_version: null, last_version: null };
-  const behind = { begins: 0, first_version: 0, last_version: 1 };
-  const { node, store, warnings } = await setUp(t, { ESLIFE: inTurn(empty, behind) });
-  node.rows = [0, 1, 2, 3].map((version) => row(version));
-  assert.equal(await store.fold("a", 0, count), 4);
-  assert.equal(node.received("ESLIFE").length, 3);
-  assert.equal(await store.fold("a", 0, count, { snapshots }), 4);
-  assert.deepEqual(node.received("EAPPEND"), []);
-  assert.match(warnings.calls[0].arguments.at(-1), /predates 0.9.0/);
 });
 
 test("a stream that has lost an event is incomplete", async (t) => {

@@ -182,7 +182,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     }
   });
 
-  test("an outcome has the position of its last event, and compares as in 0.8.0", async () => {
+  test("an outcome has the position of its last event, which comparisons ignore", async () => {
     const outcome = await store.execute(async (tx) => {
       tx.append(stream, ADDED, ADDED);
       return (await tx.read(stream)).length;
@@ -227,9 +227,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     }
   });
 
-  test("other streams continue beside a hanging handler, and a stop repeats nothing", async (t) => {
-    const syntax = JSON.stringify(await send("COMMAND", "DOCS", "EFEED"));
-    if (!syntax.includes("HOLD")) return t.skip("the server is older than 0.9.0");
+  test("other streams continue beside a hanging handler, and a stop repeats nothing", async () => {
     const [group, hang, handled] = [randomUUID(), gate(), []];
     async function handle({ name }, stop) {
       if (name === "Hangs") {

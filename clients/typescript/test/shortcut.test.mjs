@@ -6,9 +6,8 @@ import { DISCONNECT, inTurn, LOGIN_PROBE, row, setUp } from "./fake-node.mjs";
 const ADDED = { name: "Added" };
 const DENIED = new Error("NOPERM User ada has no permissions to run the 'emappend' command");
 
-async function setUpUpgraded(t, script) {
+async function setUpStream(t, script) {
   const { store, node } = await setUp(t, script);
-  node.isUpgraded = true;
   node.rows = [row(0)];
   return { store, node };
 }
@@ -23,7 +22,7 @@ function idOf(command) {
 }
 
 test("a decision on one stream is two commands", async (t) => {
-  const { store, node } = await setUpUpgraded(t);
+  const { store, node } = await setUpStream(t);
   assert.deepEqual((await store.execute(add)).versions, { a: 1n });
   const commands = node.roundTrips.flat();
   assert.equal(commands.length, 2);
@@ -31,7 +30,7 @@ test("a decision on one stream is two commands", async (t) => {
 });
 
 test("other decisions use a transaction", async (t) => {
-  const { store, node } = await setUpUpgraded(t);
+  const { store, node } = await setUpStream(t);
   for (const step of [
     (tx) => tx.read("b"),
     (tx) => tx.append("b", ADDED),
@@ -43,24 +42,20 @@ test("other decisions use a transaction", async (t) => {
   assert.deepEqual(node.received("EMAPPEND"), []);
 });
 
-test("a reconnection to an old node falls back for a while", async (t) => {
-  const { store, node } = await setUpUpgraded(t, { ESCAN: inTurn(undefined, DISCONNECT) });
-  await store.read("a");
-  for (const socket of node.sockets) socket.on("data", () => (node.isUpgraded = false));
+test("a denied EMAPPEND is suspended for a while", async (t) => {
+  const { store, node } = await setUpStream(t, { EMAPPEND: inTurn(DENIED) });
   assert.equal(await store.decide(add), 1);
   assert.equal(await store.decide(add), 1);
-  assert.equal(node.rejectedScans, 1);
-  assert.equal(node.received("EAPPEND").length, 2);
+  assert.equal(node.received("EMAPPEND").length, 1);
 
-  node.isUpgraded = true;
   const later = performance.now() + 60_000;
   t.mock.method(performance, "now", () => later);
   await store.decide(add);
-  assert.equal(node.received("EMAPPEND").length, 1);
+  assert.equal(node.received("EMAPPEND").length, 2);
 });
 
 test("a fallback after a lost reply keeps the event id", async (t) => {
-  const { store, node } = await setUpUpgraded(t, { EMAPPEND: inTurn(DISCONNECT, DENIED) });
+  const { store, node } = await setUpStream(t, { EMAPPEND: inTurn(DISCONNECT, DENIED) });
   await store.decide(add);
   await store.decide(add);
   const id = idOf(node.received("EAPPEND")[0]);
@@ -68,7 +63,7 @@ test("a fallback after a lost reply keeps the event id", async (t) => {
 });
 
 test("a rejected fallback leaves the outcome unknown", async (t) => {
-  const { store } = await setUpUpgraded(t, {
+  const { store } = await setUpStream(t, {
     EMAPPEND: inTurn(new Error("UNKNOWN no leader"), DENIED),
     EXEC: inTurn(LOGIN_PROBE, new Error("NOPERM revoked")),
   });

@@ -62,7 +62,7 @@ test("a host that accepts no connection is left after two seconds", async (t) =>
   const store = await Store.connect([first.url, second.url]);
   await store.close();
   assert.deepEqual(timeouts.calls[0].arguments, [2000]);
-  assert.equal(second.received("COMMAND").length, 1);
+  assert.equal(second.received("INFO").length, 1);
 });
 
 for (const [outcome, extraMs, polls] of [

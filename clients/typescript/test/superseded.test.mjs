@@ -9,9 +9,6 @@ const REFUSAL = new Error(
 );
 const ACTIVE = { filter_version: 2, members: 1 };
 const DESERTED = { filter_version: 2, members: 0 };
-const withoutInfo = ([, , action]) =>
-  action === "INFO" ? new Error("INVALIDARG unexpected 'INFO'") : 0;
-const listed = (version) => [{ group: "group", members: [{}], filter: { version } }];
 
 /** Starts a superseded worker, for which four minutes pass before each check. */
 async function start(t, script) {
@@ -23,7 +20,6 @@ async function start(t, script) {
 
 for (const [cause, checks, script] of [
   ["a rollback", 2, { EGROUP: inTurn(ACTIVE, { filter_version: 1, members: 1 }) }],
-  ["a rollback on 0.8.0", 3, { EGROUP: withoutInfo, ESUBS: inTurn(listed(2), [], listed(1)) }],
   ["the group's deletion", 1, { EGROUP: inTurn(new Error("NOTFOUND no such group")) }],
   [
     "ten minutes without members",
@@ -41,9 +37,9 @@ for (const [cause, checks, script] of [
 }
 
 test("a superseded worker that cannot check keeps waiting, and stops without a poll", async (t) => {
-  const script = { EGROUP: withoutInfo, ESUBS: () => new Error("NOPERM denied") };
+  const script = { EGROUP: () => new Error("NOPERM denied") };
   const { store, node, warnings, working } = await start(t, script);
-  await until(() => node.received("ESUBS").length > 5);
+  await until(() => node.received("EGROUP").length > 5);
   await Promise.all([store.close(), working]);
   assert.equal(node.received("EFEED").length, 1);
   assert.equal(warnings.calls.filter((call) => /NOPERM/.test(call.arguments)).length, 1);

@@ -66,21 +66,6 @@ test("the rest of a slow page is released", async (t) => {
   );
 });
 
-for (const refusal of ["INVALIDARG unexpected 'RELEASE'", "TRYAGAIN RELEASE needs support"]) {
-  test(`a stopping worker delays its unbegun events after ${refusal}`, async (t) => {
-    const { store, node } = await setUp(t, { EFEED: inTurn(pageOf("aaa"), new Error(refusal)) });
-    const stop = new AbortController();
-    const handler = t.mock.fn(() => stop.abort());
-    await store.work("group", "member", handler, { signal: stop.signal });
-    assert.equal(handler.mock.calls[0].arguments.length, 1);
-    assert.deepEqual(settlements(node), [
-      "REJECT 0 1  RELEASE",
-      "REJECT 0 1 the worker has returned the event DELAY 1",
-    ]);
-    assert(node.received("EFEED").at(-1).includes("LEAVE"));
-  });
-}
-
 test("a timeout aborts the handler but extends the page until the handler returns", async (t) => {
   const fixture = await setUp(t, { EFEED: inTurn(pageOf("a")) });
   t.mock.timers.enable({ apis: ["setInterval"] });
@@ -188,19 +173,6 @@ test("a stopping worker fetches a held event to acknowledge it", async (t) => {
   await working;
   assert.deepEqual(begun, ["a0", "b2"]);
   assert.deepEqual(settlements(node), [HELD, "REJECT 0 1  RELEASE"]);
-});
-
-test("a worker waits for the whole page if a node refuses HOLD", async (t) => {
-  const { node, begun, working } = await startHanging(t, [
-    ({ hang }) => {
-      hang.open(new Error("late"));
-      return new Error("INVALIDARG unexpected 'HOLD'");
-    },
-    ({ store }) => void store.close(),
-  ]);
-  await working;
-  assert.deepEqual(begun, ["a0", "b2"]);
-  assert.deepEqual(settlements(node), [HELD, "REJECT 0 0 Error: late"]);
 });
 
 test("a failing worker awaits its handlers, and leaves its group", async (t) => {

@@ -9,6 +9,9 @@ const MAX_NAME_BYTES = 255;
 const MAX_NUMBER = 2n ** 64n - 1n;
 const HYPHENATED = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 const UUID = new RegExp(`^([0-9a-f]{32}|(urn:uuid:)?${HYPHENATED}|\\{${HYPHENATED}\\})$`);
+const JSON_NAME = /^\s*(\{\s*(["']|\}$)|\[\s*([{["']|\]$|\d.*\]$)|".*"$)|^\{.*:.*\}$/s;
+const OPTION_NAME =
+  /^(EXPECTED_VERSION|EVENT_ID|PARTITION_KEY|IF_EXISTS)($|[= ])|^(PAYLOAD|METADATA|TIMESTAMP)=/;
 
 export function invalidArgument(message: string): SierraError {
   return new SierraError(`INVALIDARG ${message}`);
@@ -54,6 +57,12 @@ export function parseEventName(word: string | Buffer): Buffer {
   if (bytes.length > MAX_NAME_BYTES) {
     throw invalidArgument(
       `event name must be at most 255 bytes in length, but got ${bytes.length}`,
+    );
+  }
+  const name = bytes.toString();
+  if (JSON_NAME.test(name) || OPTION_NAME.test(name)) {
+    throw invalidArgument(
+      `the event name is missing, because '${name}' looks like a JSON payload or an option`,
     );
   }
   return bytes;

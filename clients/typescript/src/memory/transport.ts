@@ -9,7 +9,6 @@ import type { EventLog } from "./log.js";
 /** Executes each request at once. Nothing can fail over, so this object is also its only link. */
 export class MemoryTransport implements Transport, Link {
   readonly shortcuts = {
-    consistentScan: new Shortcut(),
     appendMany: { isAvailable: false, suspend(): void {} },
     divergenceCheck: new Shortcut(),
   };

@@ -1,4 +1,5 @@
 import type { Call } from "../call.js";
+import { hasCode } from "../errors.js";
 import { type Row, SCAN_FIELDS } from "../events.js";
 import { field } from "../protocol.js";
 import { TOMBSTONE_STREAM } from "./selection.js";
@@ -29,8 +30,7 @@ export async function* scanTombstones(
   // Usually, no tombstone is new.
   for (let count = 1; ; count = PAGE_SIZE) {
     const command = ["ESCAN", TOMBSTONE_STREAM, newest, "-", "COUNT", `${count}`, ...options];
-    const [page] = await call.read([command]);
-    const rows = field(page, "events") as Row[];
+    const rows = await readRows(call, command);
     for (const [, name, payload, , , , , sequence] of rows) {
       if (sequence < start) return;
       yield { ...JSON.parse(String(payload)), name: String(name), sequence };
@@ -38,6 +38,17 @@ export async function* scanTombstones(
     const oldestVersion = rows.at(-1)?.[0] ?? 0;
     if (oldestVersion === 0) return;
     newest = `${oldestVersion - 1}`;
+  }
+}
+
+/** Returns no rows to a user without the permission, which the error for an unexplained gap names. */
+async function readRows(call: Call, command: string[]): Promise<Row[]> {
+  try {
+    const [page] = await call.read([command]);
+    return field(page, "events") as Row[];
+  } catch (error) {
+    if (hasCode(error, "NOPERM")) return [];
+    throw error;
   }
 }
 

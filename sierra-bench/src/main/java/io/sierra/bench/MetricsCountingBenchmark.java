@@ -1,7 +1,8 @@
 package io.sierra.bench;
 
-import io.sierra.server.info.LoopMetrics;
+import io.sierra.server.info.EventLoopMetrics;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.state.StateMemoryBudget;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -29,7 +30,9 @@ public class MetricsCountingBenchmark {
     private static final int REQUEST_BYTES = 230;
     private static final int REPLY_BYTES = 180;
 
-    private final LoopMetrics metrics = new ServerMetrics(List.of("eappend"), 1).loop(0);
+    private final EventLoopMetrics metrics =
+            new ServerMetrics(List.of("eappend"), 1, new StateMemoryBudget(/* memoryBytes= */ 0))
+                    .loop(0);
 
     @Benchmark
     public void count() {

@@ -1,20 +1,17 @@
 package io.sierra.bench;
 
 import io.sierra.storage.index.BucketIndex;
-import io.sierra.storage.index.EventSink.Event;
-import io.sierra.storage.index.IndexMaintenance;
+import io.sierra.storage.index.IndexExecutors;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.index.OpenIndex;
-import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.io.ScratchDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /** Benchmark fixture: the indexes of a bucket with many events, in a temporary directory. */
 final class PopulatedIndexFixture implements AutoCloseable {
@@ -24,9 +21,8 @@ final class PopulatedIndexFixture implements AutoCloseable {
     private static final long POLL_NANOS = 1_000_000;
 
     private final SplittableRandom random = new SplittableRandom(1);
-    private final IndexMaintenance maintenance = new IndexMaintenance();
-    private final Path directory;
-    private final FileDevice device;
+    private final IndexExecutors maintenance = new IndexExecutors();
+    private final ScratchDirectory directory = new ScratchDirectory();
     private final MappingCache mappings;
     private final BucketIndex index;
     private final long events;
@@ -34,8 +30,7 @@ final class PopulatedIndexFixture implements AutoCloseable {
     /** Creates the indexes; returns when all segments are sealed and merged. */
     PopulatedIndexFixture(int segments) throws IOException {
         events = (long) segments * EVENTS_PER_SEGMENT;
-        directory = Files.createTempDirectory("index-benchmark");
-        device = FileDevice.open(directory);
+        Device device = directory.device();
         mappings = new MappingCache(device, MAX_MAPPINGS);
         IndexOptions options = IndexOptions.of(maintenance);
         index = BucketIndex.open(device, mappings, "buckets/00000", 0, (_, _) -> 0, options);
@@ -61,10 +56,7 @@ final class PopulatedIndexFixture implements AutoCloseable {
         index.close();
         maintenance.close();
         mappings.close();
-        device.close();
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
-        }
+        directory.close();
     }
 
     private void fill(int segment) {

@@ -6,21 +6,19 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexStatus;
+import io.sierra.storage.io.ScratchDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /** Benchmark fixture: a temporary one-bucket store in which every stream spans all segments. */
 final class PopulatedStoreFixture implements AutoCloseable {
@@ -38,19 +36,19 @@ final class PopulatedStoreFixture implements AutoCloseable {
     private final SplittableRandom random = new SplittableRandom(1);
     private final PartitionKey key = new PartitionKey(0, Long.MIN_VALUE);
     private final List<StreamId> streams = new ArrayList<>();
-    private final Path directory;
-    private final EventStore store;
+    private final ScratchDirectory directory = new ScratchDirectory();
+    private final StoreEngine store;
     private final BucketStore bucket;
 
     /** Creates the store, and waits until {@code segments} segments are sealed and merged. */
     PopulatedStoreFixture(int segments) throws IOException {
-        directory = Files.createTempDirectory("store-benchmark");
         store =
-                EventStore.open(
-                        directory,
+                StoreEngine.open(
+                        directory.device(),
                         StoreOptions.defaults()
                                 .withPartitioning(1, 1)
-                                .withSegmentSizeBytes(SEGMENT_BYTES));
+                                .withSegmentSizeBytes(SEGMENT_BYTES),
+                        InstantSource.system());
         bucket = store.bucket(0);
         for (int i = 0; i < STREAMS; i++) {
             streams.add(StreamId.of("stream-" + i));
@@ -88,9 +86,7 @@ final class PopulatedStoreFixture implements AutoCloseable {
     @Override
     public void close() throws IOException {
         store.close();
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
-        }
+        directory.close();
     }
 
     private StreamId anyStream() {
@@ -119,7 +115,7 @@ final class PopulatedStoreFixture implements AutoCloseable {
                         NewEvent.NOW,
                         new byte[PAYLOAD_BYTES],
                         new byte[0]);
-        while (bucket.stage(key, List.of(event), EventStore.ALONE_TERM, 0)
+        while (bucket.stage(key, List.of(event), BucketStore.ALONE_TERM, 0)
                 instanceof AppendResult.Refused(Failure failure)) {
             if (!(failure instanceof Failure.MailboxFull)) {
                 throw new IllegalStateException(failure.toString());

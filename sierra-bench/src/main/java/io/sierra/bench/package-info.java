@@ -1,6 +1,6 @@
 /**
- * JMH microbenchmarks of the request path: decoding, metrics, index lookups and reads. {@code
- * bench/jmh.sh} runs them; start with {@code RequestDecoderBenchmark}.
+ * JMH microbenchmarks of the server's request path: request decoding, metrics, index lookups and
+ * stream reads. {@code bench/jmh.sh} runs them. Start with {@link RequestDecoderBenchmark}.
  */
 @NullMarked
 package io.sierra.bench;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.internal.projection.CheckpointStore;
+import io.sierra.client.internal.projection.DeadLetterFactory;
 import io.sierra.client.internal.projection.DeadLetterQueue;
-import io.sierra.client.internal.projection.ParkedEntryFactory;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.client.test.TestStore;
@@ -139,10 +139,10 @@ class StreamCheckpointStoreTest {
                         "java.lang.IllegalStateException: x.Mails$NoUserException: 550"
                                 + " <ann.Error@example.com>",
                         "ann.smith: no such user",
-                        ParkedEntryFactory.BLOCKED_BY_EARLIER);
+                        DeadLetterFactory.BLOCKED_BY_EARLIER);
         store.transact(changes -> {
             for (int i = 0; i < reasons.size(); i++) {
-                changes.park(ParkedEntryFactory.of(event("user-1", i), reasons.get(i)));
+                changes.park(DeadLetterFactory.of(event("user-1", i), reasons.get(i)));
             }
             return true;
         });
@@ -151,7 +151,7 @@ class StreamCheckpointStoreTest {
                 .containsExactly(
                         "java.lang.IllegalStateException: x.Mails$NoUserException",
                         "see the application log",
-                        ParkedEntryFactory.BLOCKED_BY_EARLIER);
+                        DeadLetterFactory.BLOCKED_BY_EARLIER);
     }
 
     /** Older clients stored exception messages. Erasing removes them but keeps the checkpoints. */

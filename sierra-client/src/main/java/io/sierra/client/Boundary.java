@@ -1,11 +1,11 @@
 package io.sierra.client;
 
 import io.sierra.client.CommandHandler.Outcome;
-import io.sierra.client.internal.aggregate.MutationCheck;
+import io.sierra.client.internal.aggregate.AggregateState;
+import io.sierra.client.internal.aggregate.ConflictRetryQueue;
+import io.sierra.client.internal.aggregate.InitialStateMutationGuard;
 import io.sierra.client.internal.aggregate.StreamReplayer;
-import io.sierra.client.internal.aggregate.StreamTurns;
-import io.sierra.client.internal.aggregate.VersionedState;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.protocol.id.PartitionKey;
@@ -22,20 +22,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistency boundary: makes decisions that depend on several streams with the same tag. The
- * resulting events are stored only if none of the streams has changed since it was read. Created by
+ * A consistency boundary across several streams: executes a command against their combined state,
+ * and stores the resulting events only if none of the streams has changed since it was read. The
+ * stream ids must share a tag (the text in braces), which keeps them in one partition. Created by
  * {@link TypedEvents#within}. Thread-safe.
  */
 public final class Boundary<E> {
     private static final int ATTEMPTS = 10;
 
     private final TypedEvents<E> events;
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final EventLookup lookup;
     private final String tag;
     private final PartitionKey key;
 
-    Boundary(TypedEvents<E> events, RetryingDispatcher dispatcher, String tag) {
+    Boundary(TypedEvents<E> events, RetryingCommandSender dispatcher, String tag) {
         this.events = events;
         this.dispatcher = dispatcher;
         this.lookup = new EventLookup(dispatcher);
@@ -72,8 +73,8 @@ public final class Boundary<E> {
             Metadata metadata) {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
-        CommandCall<C> call = new CommandCall<>(writeTo, command, id, metadata);
-        try (StreamTurns.Participant turns = events.turns().participant()) {
+        CommandInvocation<C> call = new CommandInvocation<>(writeTo, command, id, metadata);
+        try (ConflictRetryQueue.Participant turns = events.turns().participant()) {
             if (streams.contains(writeTo)) {
                 var unused = turns.awaitTurnIfContended(writeTo);
             }
@@ -84,10 +85,10 @@ public final class Boundary<E> {
     private <C, S> Outcome<S, E> execute(
             Decider<C, S, E> decider,
             List<String> streams,
-            CommandCall<C> call,
-            StreamTurns.Participant turns) {
+            CommandInvocation<C> call,
+            ConflictRetryQueue.Participant turns) {
         String writeTo = call.stream;
-        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
+        InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
         Map<String, Long> wanted = Map.of(); // versions that the next read must reach
         for (int attempt = 1; ; attempt++) {
             Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
@@ -95,12 +96,12 @@ public final class Boundary<E> {
                 return earlier;
             }
             CombinedState<S, E> view = load(decider, streams, wanted, Long.MAX_VALUE);
-            VersionedState<S> known = new VersionedState<>(view.state(), -1);
-            Supplier<VersionedState<S>> intact =
+            AggregateState<S> known = new AggregateState<>(view.state(), -1);
+            Supplier<AggregateState<S>> intact =
                     () ->
                             known.isIntact() && known.image().claim()
                                     ? known
-                                    : new VersionedState<>(replay(decider, view.events()), -1);
+                                    : new AggregateState<>(replay(decider, view.events()), -1);
             Decision<S, E> decision =
                     Decision.of(decider, mutations, events.types(), known, call.command, intact);
             mutations.requireInitialIntact();
@@ -129,7 +130,7 @@ public final class Boundary<E> {
                 }
                 return new Outcome<>(
                         intact.get().state(),
-                        OutcomeEvents.none(events, writeTo, version, view.events()),
+                        PositionedEventList.none(events, writeTo, version, view.events()),
                         version,
                         /* repeated= */ false);
             }
@@ -148,19 +149,19 @@ public final class Boundary<E> {
      * Rebuilds the answer to an earlier call with the same id, or returns null if there is none.
      */
     private <C, S> @Nullable Outcome<S, E> findEarlierOutcome(
-            Decider<C, S, E> decider, List<String> streams, CommandCall<C> call) {
-        CommandCall.Earlier<E> earlier = call.findEarlier(events, lookup);
+            Decider<C, S, E> decider, List<String> streams, CommandInvocation<C> call) {
+        CommandInvocation.Earlier<E> earlier = call.findEarlier(events, lookup);
         if (earlier == null) {
             return null;
         }
-        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
+        InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
         CombinedState<S, E> before =
                 load(decider, streams, latest(streams), earlier.firstSequence());
         call.requireRepeats(
                 earlier,
                 decider,
                 events.types(),
-                () -> new VersionedState<>(replay(decider, before.events()), -1));
+                () -> new AggregateState<>(replay(decider, before.events()), -1));
         S state = before.state();
         for (E event : earlier.events()) {
             state = decider.evolve(state, event);
@@ -169,7 +170,7 @@ public final class Boundary<E> {
         Appended appended = earlier.appended();
         return new Outcome<>(
                 state,
-                OutcomeEvents.of(earlier.events(), appended),
+                PositionedEventList.of(earlier.events(), appended),
                 appended.lastVersion(),
                 /* repeated= */ true);
     }
@@ -212,7 +213,7 @@ public final class Boundary<E> {
     }
 
     private <S> S replay(Decider<?, S, E> decider, List<Recorded<E>> all) {
-        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
+        InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
         S state = decider.initial();
         for (Recorded<E> event : all) {
             state = mutations.evolve(decider::evolve, state, event.event());
@@ -234,15 +235,15 @@ public final class Boundary<E> {
                     all.add(event);
                     return count + 1;
                 };
-        VersionedState<Integer> read =
+        AggregateState<Integer> read =
                 new StreamReplayer<Integer, E>(
-                                from -> events.read(stream).from(from).cursor(),
+                                from -> events.read(stream).current().from(from).cursor(),
                                 dispatcher,
                                 stream,
                                 () -> before,
                                 add,
                                 unused -> null)
-                        .catchUp(new VersionedState<>(before, -1), version);
+                        .catchUp(new AggregateState<>(before, -1), version);
         all.subList(read.state(), all.size()).clear();
         return read.version();
     }
@@ -257,7 +258,7 @@ public final class Boundary<E> {
     private <C, S> Outcome<S, E> append(
             Decider<C, S, E> decider,
             List<String> streams,
-            CommandCall<C> call,
+            CommandInvocation<C> call,
             CombinedState<S, E> view,
             Decision<S, E> decision) {
         List<E> produced = decision.events();
@@ -278,7 +279,7 @@ public final class Boundary<E> {
                         && (before == null || version == before + produced.size()))) {
             return new Outcome<>(
                     decision.next().state(),
-                    OutcomeEvents.of(produced, appended),
+                    PositionedEventList.of(produced, appended),
                     version,
                     /* repeated= */ false);
         }
@@ -292,12 +293,13 @@ public final class Boundary<E> {
                         .state(); // the events have expired
         return new Outcome<>(
                 state,
-                OutcomeEvents.none(events, call.stream, version),
+                PositionedEventList.none(events, call.stream, version),
                 version,
                 /* repeated= */ true);
     }
 
-    private Appended store(CommandCall<?> call, CombinedState<?, E> view, Decision<?, E> decision) {
+    private Appended store(
+            CommandInvocation<?> call, CombinedState<?, E> view, Decision<?, E> decision) {
         Transaction<E> transaction = events.transaction(call.id);
         ExpectedVersion expected = ExpectedVersion.any();
         for (Map.Entry<String, Long> read : view.versions().entrySet()) {

@@ -1,22 +1,21 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Published;
-import io.sierra.client.internal.aggregate.MutationCheck;
+import io.sierra.client.internal.aggregate.AggregateState;
+import io.sierra.client.internal.aggregate.ConflictRetryQueue;
+import io.sierra.client.internal.aggregate.InitialStateMutationGuard;
 import io.sierra.client.internal.aggregate.SnapshotFormat;
 import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.aggregate.StreamReplayer;
-import io.sierra.client.internal.aggregate.StreamTurns;
-import io.sierra.client.internal.aggregate.VersionedState;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
-import io.sierra.client.internal.history.DivergenceCheck;
+import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.internal.request.AppendRequest;
-import io.sierra.client.internal.request.EventIds;
+import io.sierra.client.internal.request.EventIdDeriver;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.internal.subscription.ClientContext;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -50,19 +49,19 @@ public final class CommandHandler<C, S, E> {
     private static final Duration DEFAULT_RETRY_WINDOW = Duration.ofDays(1);
     private static final int CACHED_STATES = 1000;
 
-    /** How long to omit {@code IF_EXISTS} before testing whether the server was upgraded. */
-    private static final long OLDER_SERVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long to omit {@code IF_EXISTS} before testing whether the permissions have changed. */
+    private static final long DENIED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final TypedEvents<E> events;
     private final ClientContext context;
-    private final RetryingDispatcher dispatcher;
-    private final DivergenceCheck history;
+    private final RetryingCommandSender dispatcher;
+    private final CheckpointDivergenceCheck history;
     private final Decider<C, S, E> decider;
     private final int attempts;
     private final Duration retryWindow;
     private final @Nullable SnapshotStore<S> snapshots;
     private final Map<String, CachedState<S>> states;
-    private final MutationCheck<S> mutations;
+    private final InitialStateMutationGuard<S> mutations;
 
     /** A handler that shares no state between calls; null if this is that handler. */
     private final @Nullable CommandHandler<C, S, E> uncached;
@@ -70,7 +69,7 @@ public final class CommandHandler<C, S, E> {
     /** True once a state has been modified in place. All calls then use {@link #uncached}. */
     @Published private volatile boolean isStateMutable;
 
-    /** Until this time, appends omit {@code IF_EXISTS}, because an older server rejected it. */
+    /** Until this time, appends omit {@code IF_EXISTS}, because the user may not run EMAPPEND. */
     @Published private volatile long omitIfExistsUntilNanos = System.nanoTime();
 
     /**
@@ -90,18 +89,17 @@ public final class CommandHandler<C, S, E> {
          */
         @Override
         public Optional<Appended> position() {
-            return OutcomeEvents.positionOf(events);
+            return PositionedEventList.positionOf(events);
         }
 
-        @Internal
         @Override
         public List<Appended> otherReads() {
-            return OutcomeEvents.otherReadsOf(events);
+            return PositionedEventList.otherReadsOf(events);
         }
     }
 
     /** A state, and the connection epoch in which the store was known to have its events. */
-    private record CachedState<S>(VersionedState<S> known, long epoch) {}
+    private record CachedState<S>(AggregateState<S> known, long epoch) {}
 
     /** Aborts a call that has used a shared state while that state was modified. */
     private static final class StateModifiedException extends RuntimeException {
@@ -131,7 +129,7 @@ public final class CommandHandler<C, S, E> {
         this.context = context;
         this.dispatcher = context.dispatcher();
         this.history =
-                new DivergenceCheck(
+                new CheckpointDivergenceCheck(
                         dispatcher,
                         "a command handler",
                         "Restart the application to discard its cached states");
@@ -140,7 +138,7 @@ public final class CommandHandler<C, S, E> {
         this.retryWindow = retryWindow;
         this.snapshots = snapshots;
         this.states = Collections.synchronizedMap(new StateCache<>());
-        this.mutations = new MutationCheck<>(decider.initial());
+        this.mutations = new InitialStateMutationGuard<>(decider.initial());
         this.uncached =
                 caches
                         ? new CommandHandler<>(
@@ -206,7 +204,7 @@ public final class CommandHandler<C, S, E> {
         return with(
                 new SnapshotStore<>(
                         dispatcher,
-                        range -> new EventQuery<>(dispatcher, EventTypes.raw(), range),
+                        range -> new EventQuery<>(dispatcher, EventTypes.raw(), range).current(),
                         events.snapshotHealth(),
                         everyEvents,
                         new SnapshotFormat<>(types.codec(), types.versions(), state, version)));
@@ -256,27 +254,32 @@ public final class CommandHandler<C, S, E> {
      *
      * @throws IllegalStateException if the snapshot differs from the replayed state, or the handler
      *     has no {@link #snapshots}
-     * @throws RefusedException if the user lacks permission
+     * @throws RefusedException if the user lacks permission, or a consumer group has yet to
+     *     acknowledge one of the events
      */
     public Trimmed trimToSnapshots(String stream) {
+        return trimToSnapshots(stream, TrimMode.WAIT_FOR_GROUPS);
+    }
+
+    /** Like {@link #trimToSnapshots(String)}, but can also remove unacknowledged events. */
+    public Trimmed trimToSnapshots(String stream, TrimMode mode) {
         long covered =
                 requireSnapshots().verifiedVersion(stream, decider.initial(), advance(stream));
         long version = covered <= 0 ? covered : firstRetryableVersion(stream, covered);
         if (version <= 0) {
             return new Trimmed(stream, 0, -1, -1);
         }
-        return dispatcher.await(
-                new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream))
-                        .start(StreamTrimmer.newId(), "BEFORE", version));
+        return new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream))
+                .trim(StreamTrimmer.newId(), mode, "BEFORE", version);
     }
 
     /** Returns the first version that a retry may look for, or {@code limit} if that is lower. */
     private long firstRetryableVersion(String stream, long limit) {
         Instant now = Instant.now();
-        for (Recorded<RawEvent> event : events.raw().read(stream)) {
+        for (Recorded<RawEvent> event : events.raw().read(stream).current()) {
             if (event.version() >= limit || retryWindow.isZero()) {
                 break;
-            } else if (EventIds.isDerived(event.id())
+            } else if (EventIdDeriver.isDerived(event.id())
                     && Duration.between(event.time(), now).compareTo(retryWindow) < 0) {
                 return event.version();
             }
@@ -305,9 +308,9 @@ public final class CommandHandler<C, S, E> {
      */
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
-        CommandCall<C> call = new CommandCall<>(stream, command, id, metadata);
+        CommandInvocation<C> call = new CommandInvocation<>(stream, command, id, metadata);
         return withSafeState(handler -> {
-            try (StreamTurns.Participant turns = events.turns().participant()) {
+            try (ConflictRetryQueue.Participant turns = events.turns().participant()) {
                 return handler.execute(call, turns);
             }
         });
@@ -332,16 +335,16 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Called after the decider has run, and before its result is stored, cached or returned. */
-    private void checkForMutation(VersionedState<S> input) {
+    private void checkForMutation(AggregateState<S> input) {
         mutations.requireInitialIntact();
         if (uncached != null && (isStateMutable || !input.isIntact())) {
             throw new StateModifiedException();
         }
     }
 
-    private Outcome<S, E> execute(CommandCall<C> call, StreamTurns.Participant turns) {
+    private Outcome<S, E> execute(CommandInvocation<C> call, ConflictRetryQueue.Participant turns) {
         String stream = call.stream;
-        VersionedState<S> known = cachedOrLoaded(stream);
+        AggregateState<S> known = cachedOrLoaded(stream);
         if (turns.awaitTurnIfContended(stream)) {
             known = catchUpAfterWait(stream, known, /* version= */ -1);
         }
@@ -355,7 +358,7 @@ public final class CommandHandler<C, S, E> {
             }
             if (decision.events().isEmpty()) {
                 turns.pass(); // a command without events causes no conflict
-                VersionedState<S> newest = current(stream, known);
+                AggregateState<S> newest = current(stream, known);
                 if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
                     return withoutEvents(call, newest, decision);
                 }
@@ -377,15 +380,15 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Catches up from the state that the preceding commands have cached, if that is newer. */
-    private VersionedState<S> catchUpAfterWait(
-            String stream, VersionedState<S> known, long version) {
-        VersionedState<S> cached = verifiedState(stream);
-        VersionedState<S> newest =
+    private AggregateState<S> catchUpAfterWait(
+            String stream, AggregateState<S> known, long version) {
+        AggregateState<S> cached = verifiedState(stream);
+        AggregateState<S> newest =
                 cached != null && cached.version() > known.version() ? cached : known;
         return catchUp(stream, newest, version);
     }
 
-    private Decision<S, E> decide(CommandCall<C> call, VersionedState<S> known) {
+    private Decision<S, E> decide(CommandInvocation<C> call, AggregateState<S> known) {
         Decision<S, E> decision =
                 Decision.of(
                         decider,
@@ -399,19 +402,19 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Returns the state to pass to {@code evolve}, which is rebuilt if it may have changed. */
-    private VersionedState<S> unmodified(String stream, VersionedState<S> known) {
+    private AggregateState<S> unmodified(String stream, AggregateState<S> known) {
         return claim(known)
                 ? known
                 : rebuild(stream, start(stream), known.version(), known.version());
     }
 
     /** A modified state that is shared passes here, because {@link #checkForMutation} follows. */
-    private boolean claim(VersionedState<S> known) {
+    private boolean claim(AggregateState<S> known) {
         return (uncached != null || known.isIntact()) && known.image().claim();
     }
 
     private Outcome<S, E> withoutEvents(
-            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+            CommandInvocation<C> call, AggregateState<S> known, Decision<S, E> decision) {
         Outcome<S, E> before = findEarlierOutcome(call, known);
         if (before != null) {
             return before;
@@ -423,16 +426,16 @@ public final class CommandHandler<C, S, E> {
     }
 
     private Outcome<S, E> outcomeWithoutEvents(
-            String stream, VersionedState<S> known, boolean repeated) {
+            String stream, AggregateState<S> known, boolean repeated) {
         return new Outcome<>(
                 known.state(),
-                OutcomeEvents.none(events, stream, known.version()),
+                PositionedEventList.none(events, stream, known.version()),
                 known.version(),
                 repeated);
     }
 
     private Outcome<S, E> append(
-            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+            CommandInvocation<C> call, AggregateState<S> known, Decision<S, E> decision) {
         String stream = call.stream;
         List<E> decided = decision.events();
         IdConflictException conflict = null;
@@ -447,11 +450,11 @@ public final class CommandHandler<C, S, E> {
                 AnchoredCheckpoint end =
                         AnchoredCheckpoint.afterVersion(
                                 version, appended.ids().get(decided.size() - 1));
-                VersionedState<S> next = decision.next().at(version, end);
+                AggregateState<S> next = decision.next().at(version, end);
                 cache(stream, known.version(), next, epoch);
                 return new Outcome<>(
                         next.state(),
-                        OutcomeEvents.of(decided, appended),
+                        PositionedEventList.of(decided, appended),
                         version,
                         /* repeated= */ false);
             }
@@ -471,7 +474,8 @@ public final class CommandHandler<C, S, E> {
      * Appends the events. A deleted stream keeps its last version, so the append also requires that
      * the stream still has events. Otherwise the state could be of an earlier generation.
      */
-    private Appended store(CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+    private Appended store(
+            CommandInvocation<C> call, AggregateState<S> known, Decision<S, E> decision) {
         ExpectedVersion expected =
                 known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
         Transaction<E> transaction = decision.addTo(events.transaction(call.id), call, expected);
@@ -481,8 +485,11 @@ public final class CommandHandler<C, S, E> {
         try {
             return transaction.ifExists(true).commit();
         } catch (RefusedException e) {
+            if (!e.code().equals("NOPERM")) {
+                throw e;
+            }
             Appended appended = transaction.ifExists(false).commit();
-            omitIfExistsUntilNanos = System.nanoTime() + OLDER_SERVER_NANOS;
+            omitIfExistsUntilNanos = System.nanoTime() + DENIED_NANOS;
             return appended;
         }
     }
@@ -493,7 +500,9 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of a command that is already stored, perhaps with other events. */
     private Outcome<S, E> outcomeOfDuplicate(
-            CommandCall<C> call, VersionedState<S> known, @Nullable IdConflictException conflict) {
+            CommandInvocation<C> call,
+            AggregateState<S> known,
+            @Nullable IdConflictException conflict) {
         Outcome<S, E> before;
         try {
             before = call.id == null ? null : findEarlierOutcome(call, current(call.stream, known));
@@ -513,8 +522,8 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of an earlier execution of the command, or null if none is stored. */
     private @Nullable Outcome<S, E> findEarlierOutcome(
-            CommandCall<C> call, VersionedState<S> known) {
-        CommandCall.Earlier<E> earlier = call.findEarlier(events, lookup());
+            CommandInvocation<C> call, AggregateState<S> known) {
+        CommandInvocation.Earlier<E> earlier = call.findEarlier(events, lookup());
         if (earlier == null) {
             return null;
         }
@@ -523,19 +532,19 @@ public final class CommandHandler<C, S, E> {
                 decider,
                 events.types(),
                 () -> stateBefore(call.stream, earlier.firstVersion()));
-        VersionedState<S> current = catchUp(call.stream, known, earlier.appended().lastVersion());
+        AggregateState<S> current = catchUp(call.stream, known, earlier.appended().lastVersion());
         return new Outcome<>(
                 current.state(),
-                OutcomeEvents.of(earlier.events(), earlier.appended()),
+                PositionedEventList.of(earlier.events(), earlier.appended()),
                 current.version(),
                 /* repeated= */ true);
     }
 
     /** Returns the state before a version, or the oldest state that can still be rebuilt. */
-    private VersionedState<S> stateBefore(String stream, long version) {
-        VersionedState<S> from = start(stream);
+    private AggregateState<S> stateBefore(String stream, long version) {
+        AggregateState<S> from = start(stream);
         if (from.version() >= version) {
-            from = new VersionedState<>(decider.initial(), -1);
+            from = new AggregateState<>(decider.initial(), -1);
         }
         return rebuild(stream, from, version - 1, version - 1);
     }
@@ -551,8 +560,8 @@ public final class CommandHandler<C, S, E> {
                 handler -> handler.current(stream, handler.cachedOrLoaded(stream)).state());
     }
 
-    private VersionedState<S> cachedOrLoaded(String stream) {
-        VersionedState<S> known = verifiedState(stream);
+    private AggregateState<S> cachedOrLoaded(String stream) {
+        AggregateState<S> known = verifiedState(stream);
         if (known == null) {
             return load(stream);
         }
@@ -560,14 +569,14 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Returns the cached state or null, after checking it if the client has reconnected since. */
-    private @Nullable VersionedState<S> verifiedState(String stream) {
+    private @Nullable AggregateState<S> verifiedState(String stream) {
         long epoch = dispatcher.connectionEpoch();
         CachedState<S> cached = states.get(stream);
         if (cached == null) {
             return null;
         }
         if (cached.epoch() != epoch) {
-            VersionedState<S> known = cached.known();
+            AggregateState<S> known = cached.known();
             try {
                 var unused =
                         dispatcher.await(
@@ -584,7 +593,7 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Updates a state to the last version on the stream's leader, because followers may lag. */
-    private VersionedState<S> current(String stream, VersionedState<S> known) {
+    private AggregateState<S> current(String stream, AggregateState<S> known) {
         CompletableFuture<Long> leaderVersion = lookup().lastVersionAsync(stream);
         // If the state's last event has expired, the state may be of an earlier generation.
         boolean isAlive = known.isEmpty() || lookup().hasVersion(stream, known.version());
@@ -598,23 +607,23 @@ public final class CommandHandler<C, S, E> {
                 : catchUp(stream, known, last);
     }
 
-    private VersionedState<S> load(String stream) {
+    private AggregateState<S> load(String stream) {
         return catchUp(stream, start(stream), -1);
     }
 
     /** Returns the newest snapshot, or the initial state if there is none. */
-    private VersionedState<S> start(String stream) {
-        VersionedState<S> snapshot = snapshots == null ? null : snapshots.newest(stream);
-        return snapshot == null ? new VersionedState<>(decider.initial(), -1) : snapshot;
+    private AggregateState<S> start(String stream) {
+        AggregateState<S> snapshot = snapshots == null ? null : snapshots.newest(stream);
+        return snapshot == null ? new AggregateState<>(decider.initial(), -1) : snapshot;
     }
 
     /** Updates {@code known} to at least {@code version}, and caches the new state. */
-    private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
+    private AggregateState<S> catchUp(String stream, AggregateState<S> known, long version) {
         long epoch = dispatcher.connectionEpoch();
         var unused = verifiedState(stream); // an earlier call of this command may have reconnected
         // A state that evolve has seen may include events that were not stored.
-        VersionedState<S> from = claim(known) ? known : start(stream);
-        VersionedState<S> current;
+        AggregateState<S> from = claim(known) ? known : start(stream);
+        AggregateState<S> current;
         try {
             current = replay(stream).catchUp(from, Math.max(version, known.version()));
         } finally {
@@ -626,7 +635,7 @@ public final class CommandHandler<C, S, E> {
 
     private StreamReplayer<S, E> replay(String stream) {
         return new StreamReplayer<>(
-                from -> events.read(stream).from(from).cursor(),
+                from -> events.read(stream).current().from(from).cursor(),
                 dispatcher,
                 stream,
                 decider::initial,
@@ -637,7 +646,7 @@ public final class CommandHandler<C, S, E> {
                                 : snapshots.covering(stream, version, advance(stream)));
     }
 
-    private void cache(String stream, long before, VersionedState<S> known, long epoch) {
+    private void cache(String stream, long before, AggregateState<S> known, long epoch) {
         if (known.version() < 0) {
             return; // an append would expect "empty", which also holds after a write and a deletion
         }
@@ -663,7 +672,7 @@ public final class CommandHandler<C, S, E> {
      * anchor.
      */
     private CachedState<S> newer(CachedState<S> old, CachedState<S> now) {
-        VersionedState<S> known = now.known();
+        AggregateState<S> known = now.known();
         if (old.known().version() > known.version()) {
             return old;
         }
@@ -677,9 +686,9 @@ public final class CommandHandler<C, S, E> {
      * Rebuilds the state for a snapshot from the store. The cached state may still contain data of
      * erased events, which a snapshot must not bring back.
      */
-    private VersionedState<S> rebuild(
-            String stream, VersionedState<S> from, long version, long lastVersion) {
-        VersionedState<S> rebuilt = replay(stream).catchUp(from, version, lastVersion);
+    private AggregateState<S> rebuild(
+            String stream, AggregateState<S> from, long version, long lastVersion) {
+        AggregateState<S> rebuilt = replay(stream).catchUp(from, version, lastVersion);
         mutations.requireInitialIntact();
         return rebuilt;
     }

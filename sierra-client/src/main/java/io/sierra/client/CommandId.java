@@ -1,7 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.request.EventIds;
+import io.sierra.client.internal.request.EventIdDeriver;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
@@ -12,7 +12,7 @@ import java.util.UUID;
 public record CommandId(UUID id) {
     /** Derives an id from a key that is the same for all retries, such as a request id. */
     public static CommandId of(String requestKey) {
-        ByteBuffer digest = ByteBuffer.wrap(EventIds.sha256(Utf8.bytes(requestKey)));
+        ByteBuffer digest = ByteBuffer.wrap(EventIdDeriver.sha256(Utf8.bytes(requestKey)));
         return new CommandId(new UUID(digest.getLong(), digest.getLong()));
     }
 

@@ -6,7 +6,7 @@ public final class ConflictException extends SierraException {
 
     private final long currentVersion;
 
-    ConflictException(String message, long currentVersion) {
+    public ConflictException(String message, long currentVersion) {
         super(message);
         this.currentVersion = currentVersion;
     }

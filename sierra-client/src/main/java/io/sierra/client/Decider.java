@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.MutationCheck;
+import io.sierra.client.internal.aggregate.InitialStateMutationGuard;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -68,7 +68,7 @@ public interface Decider<C, S, E> {
      */
     static <C, S, E> Decider<C, S, E> of(
             S initial, BiFunction<S, C, List<E>> decide, BiFunction<S, E, S> evolve) {
-        MutationCheck<S> check = new MutationCheck<>(initial);
+        InitialStateMutationGuard<S> check = new InitialStateMutationGuard<>(initial);
         return new Decider<>() {
             @Override
             public S initial() {

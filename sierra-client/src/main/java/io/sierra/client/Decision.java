@@ -1,14 +1,15 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.MutationCheck;
-import io.sierra.client.internal.aggregate.VersionedState;
+import io.sierra.client.internal.aggregate.AggregateState;
+import io.sierra.client.internal.aggregate.InitialStateMutationGuard;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decider's answer to a command, before anything is stored.
+ * The result of running a command through a {@link Decider}, before anything is stored: the events
+ * to append, or the rejection.
  *
  * @param events empty if there is nothing to do or the command is rejected
  * @param next the state after the events, still with the version before them
@@ -17,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 record Decision<S, E>(
         List<E> events,
-        VersionedState<S> next,
+        AggregateState<S> next,
         @Nullable Later<E> later,
         @Nullable RuntimeException rejection) {
     /** Adds the events and the deadline to a transaction. */
     Transaction<E> addTo(
-            Transaction<E> transaction, CommandCall<?> call, ExpectedVersion expected) {
+            Transaction<E> transaction, CommandInvocation<?> call, ExpectedVersion expected) {
         Metadata metadata = call.metadataWithDigest();
         transaction.append(call.stream, expected, events, metadata);
         return later == null ? transaction : transaction.later(call.stream, later, metadata);
@@ -35,11 +36,11 @@ record Decision<S, E>(
      */
     static <C, S, E> Decision<S, E> of(
             Decider<C, S, E> decider,
-            MutationCheck<S> mutations,
+            InitialStateMutationGuard<S> mutations,
             EventTypes<E> types,
-            VersionedState<S> known,
+            AggregateState<S> known,
             C command,
-            Supplier<VersionedState<S>> beforeEvolve) {
+            Supplier<AggregateState<S>> beforeEvolve) {
         List<E> events;
         try {
             events = decider.decide(known.state(), command);
@@ -49,7 +50,7 @@ record Decision<S, E>(
         if (events.isEmpty()) {
             return new Decision<>(events, known, /* later= */ null, /* rejection= */ null);
         }
-        VersionedState<S> before = beforeEvolve.get();
+        AggregateState<S> before = beforeEvolve.get();
         try {
             S state = before.state();
             for (E event : events.stream().map(types::storedAndRead).toList()) {

@@ -8,7 +8,7 @@ package io.sierra.client;
 public final class DivergedException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    DivergedException(String message) {
+    public DivergedException(String message) {
         super(message);
     }
 }

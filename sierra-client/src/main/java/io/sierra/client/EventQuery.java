@@ -1,16 +1,18 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.StreamIterator;
-import io.sierra.client.internal.codec.SystemRecords;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.codec.SystemEventClassifier;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.request.CompactScanFormat;
 import io.sierra.client.internal.request.EventLookup;
-import io.sierra.client.internal.request.ScanFields;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.BoundedScan;
+import io.sierra.protocol.argument.TimeArgument;
+import io.sierra.protocol.consumer.BoundedScanOption;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,7 +35,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private static final int PAGE_EVENTS = 1000;
     private static final Instant LAST_TIME = Instant.ofEpochMilli(Long.MAX_VALUE);
 
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final EventTypes<E> types;
     private final ScanTarget range;
 
@@ -44,8 +46,9 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private @Nullable Instant since;
     private List<String> names;
     private @Nullable Appended requiredAppend;
+    private boolean isAlwaysCurrent;
 
-    EventQuery(RetryingDispatcher dispatcher, EventTypes<E> types, ScanTarget range) {
+    EventQuery(RetryingCommandSender dispatcher, EventTypes<E> types, ScanTarget range) {
         this.dispatcher = dispatcher;
         this.types = types;
         this.range = range;
@@ -61,6 +64,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         copy.since = since;
         copy.names = names;
         copy.requiredAppend = requiredAppend;
+        copy.isAlwaysCurrent = isAlwaysCurrent;
         change.accept(copy);
         return copy;
     }
@@ -99,11 +103,16 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     }
 
     /**
-     * Delays the read until the node has the given events. Use this to read your own writes after
-     * an append through another client, or through this client before a failover.
+     * Delays the read until the node has the given events. Use this to read your own writes with
+     * {@linkplain SierraClient.Builder#localReads local reads}. Other reads are current anyway.
      */
     public EventQuery<E> notBefore(Appended appended) {
-        return with(copy -> copy.requiredAppend = appended);
+        return current().with(copy -> copy.requiredAppend = appended);
+    }
+
+    /** Keeps a read that the client itself relies on current, even if queries are local. */
+    EventQuery<E> current() {
+        return with(copy -> copy.isAlwaysCurrent = true);
     }
 
     /** Runs the query and returns the events lazily. The stream need not be closed. */
@@ -228,18 +237,22 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         List<Object> words = range.scan(start, isBackwards ? "-" : "+");
         words.addAll(List.of("COUNT", Math.min(count, PAGE_EVENTS)));
         if (since != null) {
-            words.addAll(List.of("FROMTIME", millis(since)));
+            words.addAll(List.of("FROMTIME", TimeArgument.of(millis(since))));
         } else if (!range.isStream()) {
-            words.addAll(BoundedScan.OPTION);
+            words.addAll(BoundedScanOption.OPTION);
         }
         if (until != null) {
-            words.addAll(List.of("TOTIME", millis(until)));
+            words.addAll(List.of("TOTIME", TimeArgument.of(millis(until))));
         }
         if (!names.isEmpty()) {
             words.addAll(List.of("NAMES", names.size()));
             words.addAll(names);
         }
-        return dispatcher.startScan(words, ScanFields.OPTION, range.scope(), this::readPage);
+        words.addAll(CompactScanFormat.OPTION);
+        return dispatcher.start(
+                isAlwaysCurrent
+                        ? RemoteCall.read(words, range.scope(), this::readPage)
+                        : RemoteCall.query(words, range.scope(), this::readPage));
     }
 
     /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */
@@ -264,7 +277,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
                 case "events" -> {
                     for (long remaining = in.number(); remaining > 0; remaining--) {
-                        StoredEvent event = ScanFields.read(in);
+                        StoredEvent event = CompactScanFormat.read(in);
                         last = range.numberOf(event);
                         lastId = event.id();
                         count++;
@@ -291,7 +304,8 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     private boolean isHidden(StoredEvent event) {
         return !range.isStream()
-                && (SystemRecords.isDeadline(event) || types.skips(event, /* prefix= */ ""));
+                && (SystemEventClassifier.isDeadline(event)
+                        || types.skips(event, /* prefix= */ ""));
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

@@ -1,7 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.codec.EventDecoder;
-import io.sierra.client.internal.codec.SystemRecords;
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.resp.StoredEvent;
 import java.time.Instant;
 import java.util.List;
@@ -102,7 +102,7 @@ public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTyp
 
     /** Returns true for a system record that a consumer of this stream prefix must not decode. */
     boolean skips(StoredEvent stored, String prefix) {
-        return SystemRecords.isSkipped(stored, prefix) && !names().isEmpty();
+        return SystemEventClassifier.isSkipped(stored, prefix) && !names().isEmpty();
     }
 
     Recorded<E> read(StoredEvent stored) {

@@ -7,11 +7,11 @@ package io.sierra.client;
 public final class ExpiredEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    ExpiredEventsException(String message) {
+    public ExpiredEventsException(String message) {
         super(message);
     }
 
-    ExpiredEventsException(String stream, long firstVersion, long lastVersion) {
+    public ExpiredEventsException(String stream, long firstVersion, long lastVersion) {
         super(
                 "events %d to %d of stream %s have expired, and no snapshot covers them"
                         .formatted(firstVersion, lastVersion, stream));

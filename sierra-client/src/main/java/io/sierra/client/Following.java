@@ -2,12 +2,12 @@ package io.sierra.client;
 
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.DivergenceCheck;
+import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -153,7 +153,7 @@ public final class Following<E> {
                 new SubscriptionRunner(
                         name,
                         context,
-                        new DivergenceCheck(context.dispatcher(), name, ADVICE),
+                        new CheckpointDivergenceCheck(context.dispatcher(), name, ADVICE),
                         followed,
                         types.names(),
                         positions,

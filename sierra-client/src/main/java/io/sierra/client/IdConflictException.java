@@ -7,7 +7,7 @@ package io.sierra.client;
 public final class IdConflictException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    IdConflictException(String message) {
+    public IdConflictException(String message) {
         super(message);
     }
 }

@@ -2,7 +2,7 @@ package io.sierra.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
-import io.sierra.client.internal.codec.StoredTimes;
+import io.sierra.client.internal.codec.TimeFormatDetector;
 import java.sql.Timestamp;
 import java.time.Month;
 import java.time.OffsetDateTime;
@@ -45,7 +45,7 @@ public final class Jackson3Codec implements Codec {
     private final ObjectReader adjustingReader;
 
     /** Null if the mapper does not convert times. */
-    private final @Nullable StoredTimes times;
+    private final @Nullable TimeFormatDetector times;
 
     /** Creates a codec with the {@link #defaultMapper}. */
     public Jackson3Codec() {
@@ -67,7 +67,7 @@ public final class Jackson3Codec implements Codec {
         times =
                 mapper.deserializationConfig()
                                 .isEnabled(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-                        ? new StoredTimes(
+                        ? new TimeFormatDetector(
                                 reader.getConfig().getTimeZone(),
                                 mapper.writer()::writeValueAsBytes,
                                 writer::writeValueAsBytes)
@@ -124,16 +124,6 @@ public final class Jackson3Codec implements Codec {
         asBefore.addSerializer(Locale.class, ToStringSerializer.instance);
         asBefore.addSerializer(Month.class, ToStringSerializer.instance);
         return mapper.addModule(asBefore);
-    }
-
-    /**
-     * The former name of {@link #defaultMapper}.
-     *
-     * @deprecated use {@link #defaultMapper}
-     */
-    @Deprecated
-    public static JsonMapper.Builder usualMapper() {
-        return defaultMapper();
     }
 
     @Override

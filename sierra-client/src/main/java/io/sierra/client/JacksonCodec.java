@@ -15,7 +15,7 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
-import io.sierra.client.internal.codec.StoredTimes;
+import io.sierra.client.internal.codec.TimeFormatDetector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.OffsetDateTime;
@@ -44,7 +44,7 @@ public final class JacksonCodec implements Codec {
     private final ObjectReader adjustingReader;
 
     /** Null if the mapper does not convert times. */
-    private final @Nullable StoredTimes times;
+    private final @Nullable TimeFormatDetector times;
 
     /**
      * Creates a codec that uses {@code mapper} with these overrides: times are written with their
@@ -69,7 +69,7 @@ public final class JacksonCodec implements Codec {
         times =
                 mapper.getDeserializationConfig()
                                 .isEnabled(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-                        ? new StoredTimes(
+                        ? new TimeFormatDetector(
                                 reader.getConfig().getTimeZone(),
                                 mapper.writer()::writeValueAsBytes,
                                 writer::writeValueAsBytes)

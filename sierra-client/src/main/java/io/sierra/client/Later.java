@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A deadline: an event that the server appends to a stream at a later time, unless the stream gets
- * another event first. Create one with {@link #in} or {@link #at}.
+ * A scheduled event (a deadline): the server appends it to a stream at a given time, unless the
+ * stream gets another event first. Create one with {@link #in} or {@link #at}.
  *
  * @param time the due time as {@code ELATER} takes it
  */

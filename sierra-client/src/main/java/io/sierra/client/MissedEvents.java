@@ -1,9 +1,9 @@
 package io.sierra.client;
 
 /**
- * What a {@link Processor} does with missed events. An event is missed if the processor selects it
- * now, but an earlier release of the application skipped it, because that release had no class for
- * the event or a longer stream prefix.
+ * The policy of a {@link Processor} for past events that it handles now, but that an earlier
+ * release of the application skipped. That happens when a release adds an event class or selects
+ * more streams.
  */
 public enum MissedEvents {
     /** Stop with a {@link MissedEventsException} before handling any event. */

@@ -4,7 +4,7 @@ package io.sierra.client;
 public final class MissedEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    MissedEventsException(String message) {
+    public MissedEventsException(String message) {
         super(message);
     }
 }

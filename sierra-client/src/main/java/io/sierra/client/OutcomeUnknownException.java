@@ -7,7 +7,7 @@ package io.sierra.client;
 public final class OutcomeUnknownException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    OutcomeUnknownException(String message) {
+    public OutcomeUnknownException(String message) {
         super(message);
     }
 }

@@ -1,18 +1,17 @@
 package io.sierra.client;
 
-import io.sierra.protocol.internal.Internal;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * A result with a position in the store that a reader can wait for, such as a command's outcome.
+ * A result, such as that of a command, that knows its position in the event store. A reader can
+ * wait for that position to read its own writes.
  */
 public interface Positioned {
     /** Returns the position; empty if there is nothing to wait for. */
     Optional<Appended> position();
 
     /** Returns the events in other streams that a reader must wait for, besides the position. */
-    @Internal
     default List<Appended> otherReads() {
         return List.of();
     }

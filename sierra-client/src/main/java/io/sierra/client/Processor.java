@@ -1,30 +1,30 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.DeadLetterQueue;
-import io.sierra.client.internal.projection.ExpiredEvents;
+import io.sierra.client.internal.projection.ExpiredEventPolicy;
 import io.sierra.client.internal.projection.FileCheckpointStore;
-import io.sierra.client.internal.projection.HandledEvents;
-import io.sierra.client.internal.projection.HandledEventsRegistrar;
 import io.sierra.client.internal.projection.KeyedExecutor;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
 import io.sierra.client.internal.projection.PartitionAssignor;
+import io.sierra.client.internal.projection.PerEventProcessorWorker;
 import io.sierra.client.internal.projection.ProcessorRunner;
+import io.sierra.client.internal.projection.ProcessorSelection;
 import io.sierra.client.internal.projection.ProcessorWorker;
 import io.sierra.client.internal.projection.ProcessorWorker.RetryPolicy;
 import io.sierra.client.internal.projection.ProjectionReset;
-import io.sierra.client.internal.projection.SingleEventWorker;
+import io.sierra.client.internal.projection.SelectionRegistrar;
 import io.sierra.client.internal.projection.SqlBatchWorker;
 import io.sierra.client.internal.projection.SqlCheckpointStore;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -52,7 +52,7 @@ public final class Processor<E> {
     private static final int DEFAULT_CONCURRENT_STREAMS = 4;
 
     private final SierraClient client;
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final EventTypes<E> types;
     private final String name;
 
@@ -99,7 +99,7 @@ public final class Processor<E> {
 
     Processor(
             SierraClient client,
-            RetryingDispatcher dispatcher,
+            RetryingCommandSender dispatcher,
             EventTypes<E> types,
             String name,
             int version) {
@@ -324,7 +324,7 @@ public final class Processor<E> {
      * used them. With new tables, that processor would replay into a read model that is not empty.
      */
     private SqlCheckpointStore withTablePolicy(SqlCheckpointStore store, Object database) {
-        SharedPoll poll = client.pollOf(database);
+        PollingQueryBatcher poll = client.pollOf(database);
         boolean areInUse =
                 client.context().subscriptions().stream()
                         .anyMatch(task ->
@@ -445,7 +445,7 @@ public final class Processor<E> {
         }
         return start(
                 store,
-                new SingleEventWorker<>(
+                new PerEventProcessorWorker<>(
                         store,
                         executor(DEFAULT_CONCURRENT_STREAMS),
                         types.decoder(),
@@ -459,15 +459,15 @@ public final class Processor<E> {
         return new KeyedExecutor(parallel > 0 ? parallel : defaultCount, name);
     }
 
-    private HandledEvents selection() {
-        return new HandledEvents(prefixes, versions);
+    private ProcessorSelection selection() {
+        return new ProcessorSelection(prefixes, versions);
     }
 
     private Subscription start(CheckpointStore store, ProcessorWorker<E> worker) {
         ProcessorRunner processor =
                 new ProcessorRunner(
                         client.context(),
-                        new HandledEventsRegistrar(
+                        new SelectionRegistrar(
                                 client.context(),
                                 store,
                                 name,
@@ -477,7 +477,7 @@ public final class Processor<E> {
                                 divergenceAdvice(store, worker)),
                         leases == null ? assignor : leaseAssignor(leases),
                         worker,
-                        new ExpiredEvents(
+                        new ExpiredEventPolicy(
                                 name, failsOnExpired ? ExpiredEventsException::new : null));
         boolean canRegister =
                 startsFromNow
@@ -487,14 +487,13 @@ public final class Processor<E> {
     }
 
     private PartitionAssignor leaseAssignor(DataSource database) {
-        SqlDatabase table = LeasePartitionAssignor.tableIn(database, timeLimit);
+        SqlDatabase table = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
+        if (requiresTables) {
+            table = table.requiringTables();
+        }
+        table.prepare();
         return new LeasePartitionAssignor(
-                        requiresTables ? table.requiringTables() : table,
-                        client.pollOf(database),
-                        name,
-                        dispatcher::partitions,
-                        isInTimeOrder)
-                .withTables();
+                table, client.pollOf(database), name, dispatcher::partitions, isInTimeOrder);
     }
 
     /** Returns how to recover after the store was restored or replaced. */
@@ -502,7 +501,7 @@ public final class Processor<E> {
         if (store instanceof StreamCheckpointStore) {
             return "Restart the application to resume from the checkpoints in that store";
         }
-        if (worker instanceof SingleEventWorker) {
+        if (worker instanceof PerEventProcessorWorker) {
             return "Increase the version of the processor. The new version repeats the side effects"
                     + " of all events, unless it starts from now";
         }

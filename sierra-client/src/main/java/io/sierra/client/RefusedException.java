@@ -1,17 +1,17 @@
 package io.sierra.client;
 
+import io.sierra.client.resp.RespValue;
+
 /** Thrown if the server rejects a call and a retry would not help. Nothing was stored. */
 public final class RefusedException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    RefusedException(String message) {
+    public RefusedException(String message) {
         super(message);
     }
 
     /** Returns the error code, the first word of the server's error, such as {@code NOPERM}. */
     public String code() {
-        String message = String.valueOf(getMessage());
-        int space = message.indexOf(' ');
-        return space < 0 ? message : message.substring(0, space);
+        return new RespValue.Failed(String.valueOf(getMessage())).code();
     }
 }

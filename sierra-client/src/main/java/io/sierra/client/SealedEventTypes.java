@@ -1,11 +1,11 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.LostFieldDetector;
+import io.sierra.client.internal.codec.DeepObjectComparator;
+import io.sierra.client.internal.codec.DeepObjectComparator.Strictness;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.client.internal.codec.ValueComparator;
-import io.sierra.client.internal.codec.ValueComparator.Strictness;
-import io.sierra.client.internal.codec.ValueDigest;
+import io.sierra.client.internal.codec.ObjectContentHasher;
+import io.sierra.client.internal.codec.SerializationLossDetector;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -70,16 +70,11 @@ final class SealedEventTypes<E> extends EventTypes<E> {
             }
             return;
         }
-        EventName name = type.getAnnotation(EventName.class);
-        if (name == null) {
+        if (type.isInterface() && !type.isAnnotationPresent(EventName.class)) {
             throw new IllegalArgumentException(
-                    type.isInterface()
-                            ? type.getName()
-                                    + " must be sealed so that its event classes can be found"
-                            : type.getName()
-                                    + " has no @EventName: annotate every event class with its"
-                                    + " event name");
+                    type.getName() + " must be sealed so that its event classes can be found");
         }
+        EventName name = nameAnnotation(type);
         add(name.value(), type, classes);
         for (String former : name.formerly()) {
             add(former, type, classes);
@@ -193,8 +188,9 @@ final class SealedEventTypes<E> extends EventTypes<E> {
 
     /** Only logs a changed value, because a mapper may change it on purpose, for example to UTC. */
     private void checkValues(Object event, Object read) {
-        if (!reportedClasses.contains(event.getClass()) && !ValueDigest.of(event).isPartial()) {
-            String changed = ValueComparator.difference(event, read, Strictness.BEHAVIOR);
+        if (!reportedClasses.contains(event.getClass())
+                && !ObjectContentHasher.of(event).isPartial()) {
+            String changed = DeepObjectComparator.difference(event, read, Strictness.BEHAVIOR);
             if (changed != null && reportedClasses.add(event.getClass())) {
                 LOG.log(Level.WARNING, "{0} does not read back as it was written", changed);
             }
@@ -213,7 +209,7 @@ final class SealedEventTypes<E> extends EventTypes<E> {
         } catch (RuntimeException e) {
             return; // not a JSON object, or the codec cannot decode maps
         }
-        String lost = LostFieldDetector.of(fields, left);
+        String lost = SerializationLossDetector.of(fields, left);
         if (lost != null) {
             throw new IllegalArgumentException("deserialization loses the field " + lost);
         }

@@ -1,12 +1,12 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.SnapshotHealth;
+import io.sierra.client.internal.aggregate.ConflictRetryQueue;
+import io.sierra.client.internal.aggregate.SnapshotFailureTracker;
 import io.sierra.client.internal.aggregate.SnapshotStore;
-import io.sierra.client.internal.aggregate.StreamTurns;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.connection.SslContextFactory;
 import io.sierra.client.internal.connection.UnreachableNodeTracker;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
@@ -14,9 +14,9 @@ import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamTrimmer;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.subscription.ClientContext;
-import io.sierra.client.internal.subscription.EndPositionsCache;
+import io.sierra.client.internal.subscription.PartitionEndPositionCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
@@ -69,6 +69,8 @@ public final class SierraClient implements AutoCloseable {
                     "HELLO",
                     "AUTH",
                     "RESET",
+                    "READONLY",
+                    "READWRITE",
                     "QUIT",
                     "ESUB",
                     "EPSUB",
@@ -82,13 +84,13 @@ public final class SierraClient implements AutoCloseable {
             Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
     private final ClientContext context;
-    final SnapshotHealth snapshotHealth = new SnapshotHealth();
-    final StreamTurns turns = new StreamTurns(MAX_TURN, new DefaultExceptionFactory());
-    private final RetryingDispatcher dispatcher;
+    final SnapshotFailureTracker snapshotHealth = new SnapshotFailureTracker();
+    final ConflictRetryQueue turns = new ConflictRetryQueue(MAX_TURN);
+    private final RetryingCommandSender dispatcher;
     private final Runnable onClose;
 
     /** The poll that the processors share, for each {@code DataSource} or {@link Transactions}. */
-    private final Map<Object, SharedPoll> polls = new ConcurrentHashMap<>();
+    private final Map<Object, PollingQueryBatcher> polls = new ConcurrentHashMap<>();
 
     private SierraClient(
             List<NodeAddress> nodes,
@@ -98,16 +100,14 @@ public final class SierraClient implements AutoCloseable {
             Runnable onClose) {
 
         this.onClose = onClose;
-        this.dispatcher =
-                new RetryingDispatcher(
-                        nodes, connector, new DefaultExceptionFactory(), timeout, partitions);
+        this.dispatcher = new RetryingCommandSender(nodes, connector, timeout, partitions);
         this.context =
                 new ClientContext(
                         connector,
                         dispatcher,
                         ConcurrentHashMap.newKeySet(),
                         new ConcurrentHashMap<>(),
-                        new EndPositionsCache(Duration.ofSeconds(1), System::nanoTime));
+                        new PartitionEndPositionCache(Duration.ofSeconds(1), System::nanoTime));
     }
 
     /** Returns a builder for a new client. */
@@ -153,7 +153,8 @@ public final class SierraClient implements AutoCloseable {
      * snapshots. The events keep their positions, and typed reads skip them.
      *
      * @param id makes the call idempotent, so that a retry does not erase newer events
-     * @throws RefusedException if the user lacks permission
+     * @throws RefusedException if the user lacks permission, or if the stream has events under an
+     *     explicit partition key
      */
     public Erased erase(String stream, CommandId id) {
         return erase(stream, 0, Long.MAX_VALUE, id);
@@ -166,7 +167,9 @@ public final class SierraClient implements AutoCloseable {
      * @param firstVersion the first version to erase, inclusive
      * @param lastVersion the last version to erase, inclusive
      * @param id makes the call idempotent: a retry returns the original result
-     * @throws RefusedException if the user lacks permission
+     * @throws RefusedException if the user lacks permission, if the range is reversed, if the
+     *     stream has events under an explicit partition key, or if it is a trimmed stream with
+     *     snapshots and the range covers only a part of it
      */
     public Erased erase(String stream, long firstVersion, long lastVersion, CommandId id) {
         StreamEraser eraser = new StreamEraser(dispatcher, AppendRequest.keyOf(stream), id);
@@ -175,8 +178,8 @@ public final class SierraClient implements AutoCloseable {
                         lastVersion,
                         StreamCheckpointStore.lastErasableVersion(checkpointStreams(), stream));
         Erased erased = eraser.erase(stream, firstVersion, last);
-        if (SnapshotStore.supports(stream)) {
-            // The server omits the snapshots for a partial range, and before release 0.8.0.
+        if (erased.events() > 0 && SnapshotStore.supports(stream)) {
+            // A server of 0.10.0 or earlier omits the snapshots for a partial range.
             var unused = eraser.erase(SnapshotStreams.of(stream), 0, Long.MAX_VALUE);
         }
         return erased;
@@ -184,12 +187,11 @@ public final class SierraClient implements AutoCloseable {
 
     /**
      * Returns true once compaction has removed a stream's erased contents from the files of all
-     * nodes, which takes about an hour. {@code command("EERASED", stream)} reports the progress.
+     * nodes, which takes about an hour, and the stream has no readable snapshot, not even a new
+     * one. {@code command("EERASED", stream)} reports the progress.
      */
     public boolean isErasedFromFiles(String stream) {
-        return StreamEraser.isDone(dispatcher, stream)
-                && (!SnapshotStore.supports(stream)
-                        || StreamEraser.isDone(dispatcher, SnapshotStreams.of(stream)));
+        return StreamEraser.isDone(dispatcher, stream);
     }
 
     /**
@@ -197,21 +199,36 @@ public final class SierraClient implements AutoCloseable {
      * handler can load the stream afterwards only if a snapshot covers the removed events.
      *
      * @param keep the number of events to keep
-     * @throws RefusedException if the user lacks permission
+     * @throws RefusedException if the user lacks permission, or a consumer group has yet to
+     *     acknowledge one of the events
      */
     public Trimmed trim(String stream, long keep) {
-        return trim(stream, StreamTrimmer.newId(), "KEEP", requireNonNegative("keep", keep));
+        return trim(stream, keep, TrimMode.WAIT_FOR_GROUPS);
+    }
+
+    /** Like {@link #trim(String, long)}, but can also remove unacknowledged events. */
+    public Trimmed trim(String stream, long keep, TrimMode mode) {
+        return trimmer(stream)
+                .trim(StreamTrimmer.newId(), mode, "KEEP", requireNonNegative("keep", keep));
     }
 
     /**
-     * Like {@link #trim}, but removes the events before a version.
+     * Like {@link #trim(String, long)}, but removes the events before a version.
      *
-     * @param version the first version to keep; the server rejects a version beyond the stream's
-     *     end that is a Unix time over a minute before the last event
+     * @param version the first version to keep; at most the stream's next version
      */
     public Trimmed trimBefore(String stream, long version) {
-        return trim(
-                stream, StreamTrimmer.newId(), "BEFORE", requireNonNegative("version", version));
+        return trimBefore(stream, version, TrimMode.WAIT_FOR_GROUPS);
+    }
+
+    /** Like {@link #trimBefore(String, long)}, but can also remove unacknowledged events. */
+    public Trimmed trimBefore(String stream, long version, TrimMode mode) {
+        return trimmer(stream)
+                .trim(
+                        StreamTrimmer.newId(),
+                        mode,
+                        "BEFORE",
+                        requireNonNegative("version", version));
     }
 
     /**
@@ -219,14 +236,16 @@ public final class SierraClient implements AutoCloseable {
      * reused. Command handlers then start from the initial state, and version numbers continue.
      *
      * @param id makes the call idempotent, so that a retry does not remove newer events
-     * @throws RefusedException if the user lacks permission
+     * @throws RefusedException if the user lacks permission, or a consumer group has yet to
+     *     acknowledge one of the events
      */
     public Trimmed trimAll(String stream, CommandId id) {
-        return trim(stream, id, "ALL");
+        return trimAll(stream, id, TrimMode.WAIT_FOR_GROUPS);
     }
 
-    private Trimmed trim(String stream, CommandId id, Object... extent) {
-        return dispatcher.await(trimmer(stream).start(id, extent));
+    /** Like {@link #trimAll(String, CommandId)}, but can also remove unacknowledged events. */
+    public Trimmed trimAll(String stream, CommandId id, TrimMode mode) {
+        return trimmer(stream).trim(id, mode, "ALL");
     }
 
     private static long requireNonNegative(String name, long number) {
@@ -266,7 +285,7 @@ public final class SierraClient implements AutoCloseable {
         return new StreamCheckpointStore.StreamAccess() {
             @Override
             public List<Recorded<RawEvent>> readLast(String stream, int count) {
-                return events.read(stream).backwards().limit(count).stream().toList();
+                return events.read(stream).current().backwards().limit(count).stream().toList();
             }
 
             @Override
@@ -304,8 +323,8 @@ public final class SierraClient implements AutoCloseable {
         return snapshotHealth.failures();
     }
 
-    SharedPoll pollOf(Object database) {
-        return polls.computeIfAbsent(database, unused -> new SharedPoll());
+    PollingQueryBatcher pollOf(Object database) {
+        return polls.computeIfAbsent(database, unused -> new PollingQueryBatcher());
     }
 
     ClientContext context() {
@@ -343,6 +362,7 @@ public final class SierraClient implements AutoCloseable {
         private Runnable onClose = () -> {};
         private boolean isLazy;
         private boolean discovers = true;
+        private boolean readsLocally;
         private @Nullable String clusterId;
 
         private Builder() {}
@@ -363,6 +383,17 @@ public final class SierraClient implements AutoCloseable {
         /** Makes the client connect only to the addresses given to {@link #nodes}. */
         public Builder withoutDiscovery() {
             discovers = false;
+            return this;
+        }
+
+        /**
+         * Lets a cluster node answer queries, raw commands and subscriptions from its own data, by
+         * sending {@code READONLY} on each connection. They then need no quorum, but can miss
+         * acknowledged events, including this client's own. By default, a read reflects everything
+         * that was acknowledged before it was sent.
+         */
+        public Builder localReads() {
+            readsLocally = true;
             return this;
         }
 
@@ -423,16 +454,6 @@ public final class SierraClient implements AutoCloseable {
             return this;
         }
 
-        /**
-         * The former name of {@link #timeout}.
-         *
-         * @deprecated use {@link #timeout}
-         */
-        @Deprecated
-        public Builder patience(Duration newTimeout) {
-            return timeout(newTimeout);
-        }
-
         /** Sets an action that runs after the client has closed. */
         public Builder onClose(Runnable action) {
             onClose = action;
@@ -458,7 +479,8 @@ public final class SierraClient implements AutoCloseable {
          */
         public SierraClient connect() {
             NodeConnector connector =
-                    NodeConnector.of(tls, user, password, name, nodes, discovers, clusterId);
+                    NodeConnector.of(
+                            tls, user, password, name, nodes, discovers, readsLocally, clusterId);
             List<NodeAddress> candidates = new ArrayList<>(nodes);
             Collections.rotate(candidates, ThreadLocalRandom.current().nextInt(candidates.size()));
             if (isLazy) {

@@ -4,7 +4,10 @@ import io.sierra.client.Subscription.State;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import java.time.Duration;
 
-/** The {@link Subscription} that applications get for a running task. */
+/**
+ * Implements the public {@link Subscription} interface, through which an application controls a
+ * running consumer, by delegating to the background task that consumes the events.
+ */
 final class SubscriptionHandle extends Subscription {
     final SubscriptionTask task;
 

@@ -1,11 +1,11 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * TypedEvents#transaction()}. Not thread-safe.
  */
 public final class Transaction<E> {
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final EventTypes<E> types;
     private final @Nullable CommandId command;
     private final UnaryOperator<Metadata> metadataEnricher;
@@ -37,7 +37,7 @@ public final class Transaction<E> {
     private String firstStream = "";
 
     Transaction(
-            RetryingDispatcher dispatcher,
+            RetryingCommandSender dispatcher,
             EventTypes<E> types,
             @Nullable CommandId command,
             UnaryOperator<Metadata> metadataEnricher) {
@@ -115,7 +115,7 @@ public final class Transaction<E> {
 
     /**
      * Adds a precondition on a stream that need not be written: nothing is stored unless the stream
-     * has the expected version. Requires a server that supports {@code ECHECK}.
+     * has the expected version.
      *
      * @throws IllegalArgumentException if the stream shares no tag with the other streams
      */
@@ -138,7 +138,6 @@ public final class Transaction<E> {
     /**
      * Adds a deadline, which replaces the stream's earlier deadline. The server appends the
      * deadline's event when it is due, unless the stream gets an event after this transaction.
-     * Requires a server that supports {@code ELATER}.
      *
      * @param metadata the metadata of the deadline's event
      * @throws IllegalArgumentException if no event was added before this call, or the stream shares
@@ -185,7 +184,7 @@ public final class Transaction<E> {
     /** Returns the append request. The first call sets the partition key for all streams. */
     AppendRequest appendTo(String stream) {
         StreamId id = StreamId.of(stream);
-        PartitionKey ofStream = KeyRule.TAG.keyOf(id);
+        PartitionKey ofStream = PartitionKeyRule.TAG.keyOf(id);
         AppendRequest current = append;
         if (current == null) {
             current =

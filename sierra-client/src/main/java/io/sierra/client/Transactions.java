@@ -16,13 +16,6 @@ public interface Transactions {
     int DEFAULT_ISOLATION = -1;
 
     /**
-     * The former name of {@link #DEFAULT_ISOLATION}.
-     *
-     * @deprecated use {@link #DEFAULT_ISOLATION}
-     */
-    @Deprecated int USUAL_ISOLATION = DEFAULT_ISOLATION;
-
-    /**
      * Runs {@code work} in a new transaction on the calling thread and commits, or rolls back if
      * {@code work} throws. Must return normally only after a commit.
      *

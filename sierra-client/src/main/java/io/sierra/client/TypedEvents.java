@@ -1,8 +1,8 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.SnapshotHealth;
-import io.sierra.client.internal.aggregate.StreamTurns;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.aggregate.ConflictRetryQueue;
+import io.sierra.client.internal.aggregate.SnapshotFailureTracker;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.group.ConsumerGroupSettings;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TypedEvents<E> {
     private final SierraClient client;
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final EventTypes<E> types;
     private final UnaryOperator<Metadata> metadataEnricher;
 
     TypedEvents(
             SierraClient client,
-            RetryingDispatcher dispatcher,
+            RetryingCommandSender dispatcher,
             EventTypes<E> types,
             UnaryOperator<Metadata> metadataEnricher) {
         this.metadataEnricher = metadataEnricher;
@@ -155,11 +155,11 @@ public final class TypedEvents<E> {
         return new CommandHandler<>(this, client.context(), decider);
     }
 
-    StreamTurns turns() {
+    ConflictRetryQueue turns() {
         return client.turns;
     }
 
-    SnapshotHealth snapshotHealth() {
+    SnapshotFailureTracker snapshotHealth() {
         return client.snapshotHealth;
     }
 

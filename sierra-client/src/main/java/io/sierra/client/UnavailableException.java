@@ -4,7 +4,7 @@ package io.sierra.client;
 public final class UnavailableException extends SierraException {
     private static final long serialVersionUID = 1L;
 
-    UnavailableException(String message) {
+    public UnavailableException(String message) {
         super(message);
     }
 }

@@ -1,12 +1,12 @@
 /**
- * The Java client for SierraDB. Start with {@link io.sierra.client.SierraClient}, whose {@code
- * store} method returns {@link io.sierra.client.TypedEvents} for appending and reading. From there:
+ * The Java client for SierraDB. Start with {@link SierraClient}, whose {@code store} method returns
+ * {@link TypedEvents} for appending and reading events. From there:
  *
  * <ul>
- *   <li>{@link io.sierra.client.CommandHandler} executes commands against aggregates.
- *   <li>{@link io.sierra.client.Following} starts a subscription.
- *   <li>{@link io.sierra.client.Processor} runs projections and reactions with stored checkpoints.
- *   <li>{@link io.sierra.client.Workers} share a stream's events as a consumer group.
+ *   <li>{@link CommandHandler} executes commands against event-sourced aggregates.
+ *   <li>{@link Following} starts a subscription to stored and live events.
+ *   <li>{@link Processor} updates read models or performs side effects, and stores its checkpoints.
+ *   <li>{@link Workers} share a stream's events as a consumer group.
  * </ul>
  */
 @NullMarked

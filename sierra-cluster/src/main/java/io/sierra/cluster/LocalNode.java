@@ -1,61 +1,65 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.internal.Availability;
-import io.sierra.cluster.internal.CloneOptions;
-import io.sierra.cluster.internal.CloneProgress;
-import io.sierra.cluster.internal.RecoveryOutcome;
-import io.sierra.cluster.internal.RecoveryRequest;
-import io.sierra.cluster.membership.Hello;
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.membership.internal.Topology;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.clone.CloneService;
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ReadBarriers;
+import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.membership.Topology;
+import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.WritePath;
+import io.sierra.cluster.node.WritePath.SharedComponents;
+import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.internal.Fence;
-import io.sierra.cluster.remote.KnownPartitions;
-import io.sierra.cluster.remote.OfflineReplicas.Route;
-import io.sierra.cluster.remote.RemotePartitions;
-import io.sierra.cluster.replica.PartitionTable;
-import io.sierra.cluster.subscription.Connectivity;
-import io.sierra.cluster.subscription.Subscriptions;
+import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
+import io.sierra.cluster.remote.PartitionMetadataCache;
+import io.sierra.cluster.remote.RemoteReadManager;
+import io.sierra.cluster.replica.ReplicaStateTable;
+import io.sierra.cluster.routing.ReadIndexCallback;
+import io.sierra.cluster.scrub.ScrubStatus;
+import io.sierra.cluster.status.CloneProgress;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.NodeAvailability;
+import io.sierra.cluster.status.NodeErasureStatus;
+import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.status.QuorumRecoveryOutcome;
+import io.sierra.cluster.status.QuorumRecoveryRequest;
+import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
-import io.sierra.cluster.writers.Writers;
-import io.sierra.cluster.writers.Writers.Surroundings;
-import io.sierra.cluster.writers.internal.clone.CloneService;
-import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.Features;
-import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.WrongSettingException;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
-import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.BackPressureCounts;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.DamageListener;
+import io.sierra.storage.bucket.CompressionStatus;
+import io.sierra.storage.bucket.CorruptionListener;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
-import io.sierra.storage.clone.internal.CloneInstaller;
-import io.sierra.storage.concurrent.DurationCounts;
+import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.deadline.internal.DeadlineService;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineService;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.index.IndexStatus;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.HealingStatus;
-import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.meta.BackupRequestFiles;
+import io.sierra.storage.meta.DataDirectory;
+import io.sierra.storage.meta.DirectoryRole;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -68,47 +72,54 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A {@link Node} backed by a local store, either standalone or in a cluster. */
+/**
+ * A {@link Node} that keeps its events in a local data directory, either standalone or as a member
+ * of a cluster. It opens the store, passes appends to its {@link WritePath}, provides the reader
+ * and the subscriptions, and shuts them all down in order. Thread-safe.
+ */
 public final class LocalNode implements Node {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
 
     private final NodeOptions options;
-    private final EventStore store;
+    private final StoreEngine store;
     private final Device device;
     private final List<Bucket> buckets;
     private final long recoveryMillis;
     private final EventReader reader;
 
     /** Cluster-wide partition state; null on a standalone node. */
-    private final @Nullable KnownPartitions known;
+    private final @Nullable PartitionMetadataCache known;
 
     /** Reads partitions from other nodes; null on a standalone node. */
-    private final @Nullable RemotePartitions remote;
+    private final @Nullable RemoteReadManager remote;
 
     private final SegmentAges ages;
-    private final Subscriptions subscriptions;
-    private final Writers writers;
+    private final NodeMaintenance maintenance;
+    private final SubscriptionManager subscriptions;
+    private final WritePath writePath;
+
+    /** Shared by all reads that wait for every partition. */
+    private final int[] partitionIds;
 
     /** Null on a standalone node. */
     private final @Nullable CloneService cloning;
 
-    @Published private volatile @Nullable SegmentScrubber scrubber;
-    @Published private volatile @Nullable Archiver archiver;
-
-    /** Why the cluster did not allow the last attempt to compress a segment, or null. */
-    @Published private volatile @Nullable Failure compressionRefusal;
+    /** Null on a standalone node. */
+    private final @Nullable BackupRequestResponder backupRequests;
 
     /** Layout to apply to the store on close; null to keep the current layout. */
-    @Published private volatile Hello.@Nullable Layout nextLayout;
+    @Published private volatile Handshake.@Nullable Layout nextLayout;
 
     private LocalNode(
             NodeOptions options,
-            EventStore store,
+            StoreEngine store,
             Device device,
             InstantSource clock,
             DeadlineOptions deadlines,
@@ -118,106 +129,111 @@ public final class LocalNode implements Node {
             throws IOException {
         this.options = options;
         this.store = store;
+        this.partitionIds = IntStream.range(0, store.partitioning().partitionCount()).toArray();
         this.device = device;
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
-        Surroundings context = surroundings(device);
-        this.reader = context == null ? store.reader() : context.remote().reader();
-        this.known = context == null ? null : context.remote().known();
+        SharedComponents shared = sharedComponents();
+        this.reader = shared == null ? store.reader() : shared.remote().reader();
+        this.known = shared == null ? null : shared.remote().known();
         this.ages = new SegmentAges(store, device, clock);
-        this.remote = context == null ? null : context.remote();
+        this.remote = shared == null ? null : shared.remote();
         if (remote != null) {
             remote.answerAgesBy(ages::agedEnd);
             remote.answerClockJumpBy(ages.watch()::jumpMillis);
         }
         this.subscriptions =
-                new Subscriptions(
+                new SubscriptionManager(
                         store.partitioning(),
                         reader,
                         this::offlineReason,
                         this::connectivity,
+                        this::readBarrier,
                         options.subscriptionThreads());
+        this.maintenance = new NodeMaintenance(options, store, device, this::writePath);
         store.onDamage(new CorruptionHandler());
-        this.writers =
-                Writers.start(
+        this.writePath =
+                WritePath.start(
                         options,
                         store,
                         device,
-                        context,
+                        shared,
                         subscriptions::onBatch,
                         deadlines,
                         zone,
                         clone);
-        this.cloning = writers.cloning();
+        this.cloning = writePath.cloning();
         if (cloning != null) {
             cloning.start();
         }
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
+        this.backupRequests = shared == null ? null : startBackupResponder(shared);
     }
 
-    private @Nullable Surroundings surroundings(Device device) throws IOException {
+    private BackupRequestResponder startBackupResponder(SharedComponents shared) {
+        PartitionMetadataCache replicas = shared.remote().known();
+        BackupRequestResponder responder =
+                new BackupRequestResponder(
+                        this,
+                        id ->
+                                replicas.isHere(id) && localFailureOf(id) == null
+                                        ? store.reader().watermark(id)
+                                        : -1,
+                        new BackupRequestFiles(options.directory()));
+        responder.start();
+        return responder;
+    }
+
+    private @Nullable SharedComponents sharedComponents() throws IOException {
         ClusterOptions cluster = options.cluster();
         if (cluster == null) {
             return null;
         }
-        SingleNodeRecovery.storeRewindIfIdentityWasDeleted(device, store);
-        Identity identity =
-                Identity.readOrCreate(
-                        device, cluster.nodeIndex(), ThreadLocalRandom.current().nextLong());
+        NodeIdentity identity = becomeClusterNode(cluster);
         PeerTransport transport = JGroupsTransport.of(cluster);
-        PartitionTable table = new PartitionTable(partitioning().partitionCount());
-        RemotePartitions partitions =
-                new RemotePartitions(
+        ReplicaStateTable table = new ReplicaStateTable(partitioning().partitionCount());
+        RemoteReadManager partitions =
+                new RemoteReadManager(
                         new Member(identity.nodeIndex(), identity.incarnation()),
                         partitioning(),
                         table,
                         store.reader(),
                         store::failureOf,
-                        store::eraseStatus,
                         transport::send,
                         cluster.patience());
-        return new Surroundings(cluster, identity, transport, table, partitions);
+        return new SharedComponents(cluster, identity, transport, table, partitions);
+    }
+
+    /** Stores the identity first, because a replica without one does not start (rule F1). */
+    private NodeIdentity becomeClusterNode(ClusterOptions cluster) throws IOException {
+        NodeIdentity identity =
+                NodeIdentity.readOrCreate(
+                        device, cluster.nodeIndex(), ThreadLocalRandom.current().nextLong());
+        DirectoryRole.forgetRecovery(device);
+        store.addFeature(FormatFeatures.REPLICAS);
+        return identity;
     }
 
     /** Opens the store and starts its writers; throws if the store cannot be opened. */
     public static LocalNode open(NodeOptions options) throws IOException {
-        return open(options, FileDevice.open(options.directory()));
+        return open(
+                options,
+                DataDirectory.open(options.directory()),
+                InstantSource.system(),
+                DeadlineOptions.DEFAULT,
+                /* zone= */ "",
+                CloneOptions.OFF);
     }
 
-    /** Opens the store on a device and starts the writers. Closing the node closes the device. */
-    public static LocalNode open(NodeOptions options, Device device) throws IOException {
-        return open(options, device, InstantSource.system());
-    }
-
-    /** Opens the store with a custom clock for the ages of segments and tombstones. */
-    public static LocalNode open(NodeOptions options, Device device, InstantSource clock)
-            throws IOException {
-        return open(options, device, clock, DeadlineOptions.DEFAULT);
-    }
-
-    /** Opens the store with the given options for deadlines. */
-    @Internal
-    public static LocalNode open(
-            NodeOptions options, Device device, InstantSource clock, DeadlineOptions deadlines)
-            throws IOException {
-        return open(options, device, clock, deadlines, /* zone= */ "");
-    }
-
-    /** Opens the store of a node in an availability zone, which may be empty. Not public API. */
-    public static LocalNode open(
-            NodeOptions options,
-            Device device,
-            InstantSource clock,
-            DeadlineOptions deadlines,
-            String zone)
-            throws IOException {
-        return open(options, device, clock, deadlines, zone, CloneOptions.OFF);
-    }
-
-    /** Opens the store of a node that may clone another node; see {@link #onCloneComplete}. */
-    @Internal
+    /**
+     * Opens the store on a device and starts its writers. Closing the node closes the device.
+     *
+     * @param clock the clock for the ages of segments and tombstones
+     * @param zone the node's availability zone; empty if it has none
+     * @param clone whether the node may clone another node; see {@link #onCloneComplete}
+     */
     public static LocalNode open(
             NodeOptions options,
             Device device,
@@ -227,7 +243,7 @@ public final class LocalNode implements Node {
             CloneOptions clone)
             throws IOException {
         long start = System.nanoTime();
-        EventStore store = openStore(options, device, clock);
+        StoreEngine store = openStore(options, device, clock);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         try {
             return new LocalNode(options, store, device, clock, deadlines, zone, clone, millis);
@@ -237,19 +253,21 @@ public final class LocalNode implements Node {
         }
     }
 
-    private static EventStore openStore(NodeOptions options, Device device, InstantSource clock)
+    private static StoreEngine openStore(NodeOptions options, Device device, InstantSource clock)
             throws IOException {
-        if (options.cluster() != null) {
-            return EventStore.openReplica(device, options.store(), clock);
-        }
-        if (device.exists(Identity.PATH)) {
+        try {
+            if (options.cluster() == null) {
+                DirectoryRole.requireMayRunAlone(device);
+            } else {
+                DirectoryRole.requireMayRunInCluster(device);
+            }
+        } catch (IOException e) {
             device.close();
-            throw new WrongSettingException(
-                    device.describe("")
-                            + " belongs to a cluster node: start the server with its previous"
-                            + " node.count and node.index");
+            throw e;
         }
-        return EventStore.open(device, options.store(), clock);
+        return options.cluster() == null
+                ? StoreEngine.open(device, options.store(), clock)
+                : StoreEngine.openReplica(device, options.store(), clock);
     }
 
     /**
@@ -258,8 +276,8 @@ public final class LocalNode implements Node {
      * @param mayAdopt decides whether a layout is acceptable
      * @param restart called when the node must be closed and reopened to apply the layout
      */
-    public void onOtherLayout(Predicate<Hello.Layout> mayAdopt, Runnable restart) {
-        writers.onOtherLayout(layout -> {
+    public void onOtherLayout(Predicate<Handshake.Layout> mayAdopt, Runnable restart) {
+        writePath.onOtherLayout(layout -> {
             if (nextLayout == null && mayAdopt.test(layout)) {
                 nextLayout = layout;
                 restart.run();
@@ -268,14 +286,12 @@ public final class LocalNode implements Node {
     }
 
     /** Sets the callback that runs when the node must be closed and reopened to install a clone. */
-    @Internal
     public void onCloneComplete(Runnable restart) {
         if (cloning != null) {
             var _ = cloning.completion().thenRun(restart);
         }
     }
 
-    @Internal
     @Override
     public @Nullable CloneProgress cloneProgress() {
         return cloning == null ? null : cloning.progress();
@@ -286,74 +302,29 @@ public final class LocalNode implements Node {
         store.setReadCacheBytes(bytes);
     }
 
-    /** Compresses sealed segments once all nodes support it. Call before {@link #startArchive}. */
-    @Internal
-    public void startCompression(SegmentCodec codec) throws IOException {
-        store.setSegmentCodec(
-                codec,
-                () -> {
-                    Failure refusal = writers.requestFeature(Features.COMPRESSED);
-                    compressionRefusal = refusal;
-                    return refusal == null;
-                });
+    /** Returns the background tasks, which do not run until the caller starts them. */
+    public NodeMaintenance maintenance() {
+        return maintenance;
     }
 
-    @Internal
     @Override
     public CompressionStatus compressionStatus() {
-        CompressionStatus status = store.compressionStatus();
-        return status.pendingSegments() > 0
-                        && compressionRefusal instanceof Failure.InvalidArgument(String reason)
-                ? new CompressionStatus(
-                        status.compressedSegments(),
-                        status.storedBytes(),
-                        status.logicalBytes(),
-                        status.pendingSegments(),
-                        reason)
-                : status;
+        return store.compressionStatus();
     }
 
-    @Internal
     @Override
     public ReplicaCopyProgress.Reading copyReading() {
         return store.bulkWrites().copies().read();
     }
 
-    /**
-     * Starts the background scrub, which looks for corruption, and in a cluster also healing. Call
-     * at most once.
-     */
-    public void startScrub(ScrubOptions scrub) {
-        SegmentScrubber started =
-                new SegmentScrubber(
-                        options.directory(),
-                        store,
-                        scrub,
-                        /* isReplica= */ options.cluster() != null);
-        scrubber = started;
-        writers.startHealing(scrub.doubt(), started::onConfirmed);
-    }
-
-    /** Starts moving old segments to cold storage, with a grace period of one minute. Call once. */
-    public void startArchive(ArchiveOptions archive) {
-        startArchive(archive, ArchiveTiming.DEFAULT.grace());
-    }
-
-    /**
-     * Starts moving old segments to cold storage in the background. Call at most once.
-     *
-     * @param grace how long a local file is kept after its copy has been verified
-     */
-    public void startArchive(ArchiveOptions archive, Duration grace) {
-        Archiver started = new Archiver(store, device, archive, InstantSource.system(), grace);
-        archiver = started;
-        started.start();
+    @Override
+    public ArchiveStatus archiveStatus() {
+        return maintenance.archiveStatus();
     }
 
     @Override
-    public ArchiveStatus archiveStatus() {
-        Archiver running = archiver;
-        return running == null ? ArchiveStatus.OFF : running.status();
+    public int[] partitionIds() {
+        return partitionIds;
     }
 
     @Override
@@ -362,48 +333,39 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void readIndex(int partitionId, LatestEnd receiver) {
-        writers.findLatestEnd(partitionId, receiver);
+    public void readIndex(int partitionId, ReadIndexCallback receiver) {
+        writePath.readIndex(partitionId, receiver);
     }
 
-    /**
-     * @deprecated Use {@link #readIndex}.
-     */
-    @Deprecated
     @Override
-    public void findLatestEnd(int partitionId, LatestEnd receiver) {
-        readIndex(partitionId, receiver);
+    public @Nullable ReadBarriers readBarriers() {
+        return writePath.readBarriers();
     }
 
     @Override
     public void awaitVisibleOnAllNodes(int partitionId, long end) {
-        writers.showEverywhere(partitionId, end);
+        writePath.awaitVisibleOnAllNodes(partitionId, end);
     }
 
-    /**
-     * @deprecated Use {@link #awaitVisibleOnAllNodes}.
-     */
-    @Deprecated
     @Override
-    public void showEverywhere(int partitionId, long end) {
-        awaitVisibleOnAllNodes(partitionId, end);
+    public @Nullable UserListTracker userList() {
+        return writePath.userList();
     }
 
     @Override
     public void onShow(IntConsumer listener) {
-        writers.onShow(listener);
+        writePath.onShow(listener);
     }
 
     @Override
     public ConsistentSnapshot consistentSnapshot() throws IOException {
-        return writers.cut();
+        return writePath.consistentSnapshot();
     }
 
-    @Internal
     @Override
     public ConsistentSnapshot snapshotOfAvailable() throws IOException {
-        ConsistentSnapshot cut = writers.cutOfAvailable();
-        List<Long> ends = new ArrayList<>(cut.ends());
+        ConsistentSnapshot snapshot = writePath.snapshotOfAvailable();
+        List<Long> ends = new ArrayList<>(snapshot.ends());
         for (int id = 0; id < ends.size(); id++) {
             Failure failure = failureOf(id);
             if (failure != null) {
@@ -414,27 +376,22 @@ public final class LocalNode implements Node {
             throw new IOException("no partition is available: check the server's log");
         }
         return new ConsistentSnapshot(
-                cut.storeId(), cut.segmentSizeBytes(), cut.features(), ends, cut.isOfOneInstant());
-    }
-
-    /**
-     * @deprecated Use {@link #consistentSnapshot}.
-     */
-    @Deprecated
-    @Override
-    public ConsistentSnapshot cut() throws IOException {
-        return consistentSnapshot();
+                snapshot.storeId(),
+                snapshot.segmentSizeBytes(),
+                snapshot.features(),
+                ends,
+                snapshot.isOfOneInstant());
     }
 
     @Override
     public @Nullable TopologyAdmin topology() {
-        return writers.topology();
+        return writePath.topology();
     }
 
     @Override
     public void resize(int nodeCount) throws IOException {
         Topology.checkNodeCount(nodeCount);
-        writers.resize(nodeCount);
+        writePath.resize(nodeCount);
     }
 
     @Override
@@ -445,49 +402,48 @@ public final class LocalNode implements Node {
 
     @Override
     public int leaderElsewhere(int partitionId) {
-        return writers.leaderElsewhere(partitionId);
+        return writePath.leaderElsewhere(partitionId);
     }
 
     @Override
     public int guaranteedReplicas() {
-        return writers.guaranteedReplicas();
+        return writePath.guaranteedReplicas();
     }
 
     @Override
-    public List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
-        return writers.recoverPartitions(request);
-    }
-
-    @Internal
-    @Override
-    public void onRewind(RecoveryRequest.RewindReceiver receiver) {
-        writers.onRewind(receiver);
+    public List<QuorumRecoveryOutcome> recoverPartitions(QuorumRecoveryRequest request)
+            throws IOException {
+        return writePath.recoverPartitions(request);
     }
 
     @Override
-    public @Nullable Fence fence() {
-        return writers.fence();
+    public void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {
+        writePath.onRewind(receiver);
+    }
+
+    @Override
+    public @Nullable FencingReason fence() {
+        return writePath.fence();
     }
 
     @Override
     public String stall() {
-        return writers.stall();
-    }
-
-    @Internal
-    @Override
-    public Availability availability() {
-        return writers.availability();
+        return writePath.stall();
     }
 
     @Override
-    public List<NodeErasures> erasures(@Nullable StreamId streamId) {
-        return writers.erasures(streamId);
+    public NodeAvailability availability() {
+        return writePath.availability();
+    }
+
+    @Override
+    public List<NodeErasureStatus> erasures(@Nullable StreamId streamId) {
+        return writePath.erasures(streamId);
     }
 
     @Override
     public @Nullable ClusterStatus clusterStatus() {
-        return writers.clusterStatus();
+        return writePath.clusterStatus();
     }
 
     @Override
@@ -506,7 +462,7 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public boolean hasTooManyOrders(int partitionId) {
+    public boolean hasTooManyTombstones(int partitionId) {
         return buckets.get(partitioning().bucketOf(partitionId)).state()
                         instanceof Bucket.Open(BucketStore open)
                 && open.hasTooManyOrders();
@@ -514,7 +470,7 @@ public final class LocalNode implements Node {
 
     @Override
     public @Nullable DeadlineService deadlines() {
-        return writers.deadlines();
+        return writePath.deadlines();
     }
 
     @Override
@@ -551,14 +507,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public DurationCounts syncTimes() {
-        DurationCounts all = new DurationCounts();
-        for (Bucket bucket : buckets) {
-            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                all.add(open.syncTimes());
-            }
-        }
-        return all;
+    public void onSync(LongConsumer listener) {
+        buckets.forEach(bucket -> bucket.onSync(listener));
     }
 
     @Override
@@ -570,11 +520,10 @@ public final class LocalNode implements Node {
 
     @Override
     public ScrubStatus scrubStatus() {
-        SegmentScrubber running = scrubber;
-        return running == null ? ScrubStatus.OFF : running.status();
+        return maintenance.scrubStatus();
     }
 
-    private final class CorruptionHandler implements DamageListener {
+    private final class CorruptionHandler implements CorruptionListener {
         @Override
         public void onPartitionFailed(int partitionId) {
             if (known != null) {
@@ -585,10 +534,7 @@ public final class LocalNode implements Node {
 
         @Override
         public void onDamagedFrame(int bucketId, long frameLocation) {
-            SegmentScrubber running = scrubber;
-            if (running != null) {
-                running.onDamagedFrame(bucketId, frameLocation);
-            }
+            maintenance.onDamagedFrame(bucketId, frameLocation);
         }
     }
 
@@ -598,19 +544,19 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public KeyRule keyRule() {
-        return writers.keyRule();
+    public PartitionKeyRule keyRule() {
+        return writePath.keyRule();
     }
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         if (options.cluster() != null) {
-            return writers.offer(request); // another node may accept the append
+            return writePath.offer(request); // another node may accept the append
         }
         int partitionId = partitioning().partitionOf(request.partitionKey());
         int bucketId = partitioning().bucketOf(partitionId);
         return switch (buckets.get(bucketId).state()) {
-            case Bucket.Open _ -> writers.offer(request);
+            case Bucket.Open _ -> writePath.offer(request);
             case Bucket.Loading loading -> loading.failureOf(partitionId);
             case Bucket.Failed failed -> failed.failureOf(partitionId);
         };
@@ -621,7 +567,7 @@ public final class LocalNode implements Node {
         if (!partitioning().hasPartition(partitionId)) {
             return new Failure.NoSuchPartition(partitionId, partitioning().partitionCount());
         }
-        KnownPartitions knownState = known;
+        PartitionMetadataCache knownState = known;
         if (knownState != null && fence() != null) {
             return new Failure.PartitionUnreachable(partitionId);
         }
@@ -639,7 +585,7 @@ public final class LocalNode implements Node {
     }
 
     private static @Nullable Failure failureOfOnline(
-            KnownPartitions knownState, int partitionId, @Nullable Failure failure) {
+            PartitionMetadataCache knownState, int partitionId, @Nullable Failure failure) {
         if (knownState.isHere(partitionId)) {
             return failure;
         }
@@ -649,7 +595,6 @@ public final class LocalNode implements Node {
         return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
     }
 
-    @Internal
     @Override
     public @Nullable Failure localFailureOf(int partitionId) {
         return store.failureOf(partitionId) instanceof Failure.PartitionFailed failed
@@ -657,13 +602,11 @@ public final class LocalNode implements Node {
                 : failureOf(partitionId);
     }
 
-    @Internal
     @Override
     public HealingStatus healingStatus() {
         return store.healingStatus();
     }
 
-    @Internal
     @Override
     public Device directory() {
         return device;
@@ -675,7 +618,7 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public Subscriptions subscriptions() {
+    public SubscriptionManager subscriptions() {
         return subscriptions;
     }
 
@@ -697,8 +640,7 @@ public final class LocalNode implements Node {
                 && (!known.isHere(partitionId) || known.routeOf(partitionId) == Route.FORWARDED);
     }
 
-    @Internal
-    public EventStore store() {
+    public StoreEngine store() {
         return store;
     }
 
@@ -706,13 +648,16 @@ public final class LocalNode implements Node {
      * Makes a cluster node look for due deadlines, compactions and segment rolls now instead of
      * within a second, as after a step of its clock. Does not wait for that work.
      */
-    @Internal
     public void runDueWork() {
-        writers.runDueWork();
+        writePath.runDueWork();
     }
 
-    private Connectivity connectivity() {
-        return writers.connectivity();
+    private WritePath writePath() {
+        return writePath;
+    }
+
+    private LeaderConnectivity connectivity() {
+        return writePath.connectivity();
     }
 
     @Override
@@ -821,7 +766,7 @@ public final class LocalNode implements Node {
                 status.openSegmentBytes(),
                 status.syncs(),
                 status.writtenBytes(),
-                writers.queued(status.bucketId()));
+                writePath.queued(status.bucketId()));
     }
 
     /**
@@ -829,15 +774,7 @@ public final class LocalNode implements Node {
      * clients that are disconnected afterwards find a leader immediately.
      */
     public void transferLeadership() {
-        writers.letOthersLead();
-    }
-
-    /**
-     * @deprecated Use {@link #transferLeadership}.
-     */
-    @Deprecated
-    public void letOthersLead() {
-        transferLeadership();
+        writePath.transferLeadership();
     }
 
     private void install(CloneInstaller installer) {
@@ -853,18 +790,14 @@ public final class LocalNode implements Node {
 
     @Override
     public void close() {
-        writers.close();
-        Archiver moving = archiver;
-        if (moving != null) {
-            moving.close();
+        if (backupRequests != null) {
+            backupRequests.stop();
         }
+        writePath.close();
         try {
-            SegmentScrubber running = scrubber;
-            if (running != null) {
-                running.stop();
-            }
+            maintenance.stop();
             subscriptions.close();
-            Hello.Layout layout = nextLayout;
+            Handshake.Layout layout = nextLayout;
             if (cloning != null && cloning.completion().isDone()) {
                 install(cloning.completion().resultNow());
             } else if (layout == null) {

@@ -1,30 +1,35 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.internal.Availability;
-import io.sierra.cluster.internal.CloneProgress;
-import io.sierra.cluster.internal.LegacyAppendAdapter;
-import io.sierra.cluster.internal.RecoveryOutcome;
-import io.sierra.cluster.internal.RecoveryRequest;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
-import io.sierra.cluster.partition.internal.Fence;
-import io.sierra.cluster.subscription.Subscriptions;
-import io.sierra.protocol.id.KeyRule;
+import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.cluster.consistency.ReadBarriers;
+import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.partition.FencingReason;
+import io.sierra.cluster.routing.ReadIndexCallback;
+import io.sierra.cluster.scrub.ScrubStatus;
+import io.sierra.cluster.status.CloneProgress;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.NodeAvailability;
+import io.sierra.cluster.status.NodeErasureStatus;
+import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.status.QuorumRecoveryOutcome;
+import io.sierra.cluster.status.QuorumRecoveryRequest;
+import io.sierra.cluster.subscription.SubscriptionManager;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.archive.ArchiveStatus;
+import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.bucket.CompressionStatus;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.concurrent.DurationCounts;
-import io.sierra.storage.deadline.internal.DeadlineService;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.HealingStatus;
-import io.sierra.storage.internal.ReplicaCopyProgress;
+import io.sierra.storage.deadline.DeadlineService;
+import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +37,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One node of the event store: the interface through which the server appends and reads. */
@@ -39,42 +46,33 @@ public interface Node extends AutoCloseable {
 
     Partitioning partitioning();
 
+    /** Returns the ids of all partitions, in an array that callers must not modify. */
+    default int[] partitionIds() {
+        return IntStream.range(0, partitioning().partitionCount()).toArray();
+    }
+
     /** Returns how stream ids map to partition keys; unknown until an empty node has joined. */
-    default KeyRule keyRule() {
-        return KeyRule.NAME;
+    default PartitionKeyRule keyRule() {
+        return PartitionKeyRule.NAME;
     }
 
     /**
-     * Submits an append to its partition. Never blocks. An implementation must override this
-     * method; the default delegates to the deprecated overload, for implementations written against
-     * 0.1.0.
+     * Submits an append to its partition. Never blocks.
      *
      * @return null if the request was accepted, in which case its sink receives the result;
      *     otherwise the rejection, and the sink is not called
      */
-    default @Nullable Failure offer(AppendRequest request) {
-        return offer(LegacyAppendAdapter.toLegacy(request));
-    }
-
-    /**
-     * @deprecated Use {@link #offer(AppendRequest)}.
-     */
-    @Deprecated
-    default @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppendAdapter.toCurrent(request));
-    }
+    @Nullable Failure offer(AppendRequest request);
 
     /** Returns why a partition is unreadable (offline, loading, nonexistent), or null. */
     @Nullable Failure failureOf(int partitionId);
 
     /** Like {@link #failureOf}, but also reports an offline replica whose reads are forwarded. */
-    @Internal
     default @Nullable Failure localFailureOf(int partitionId) {
         return failureOf(partitionId);
     }
 
     /** Returns the corruption on this node, and what resolves it. */
-    @Internal
     default HealingStatus healingStatus() {
         return HealingStatus.NONE;
     }
@@ -82,9 +80,9 @@ public interface Node extends AutoCloseable {
     /** Returns the reader of committed events. */
     EventReader reader();
 
-    Subscriptions subscriptions();
+    SubscriptionManager subscriptions();
 
-    /** Returns the {@link io.sierra.storage.Features} currently enabled in the store. */
+    /** Returns the {@link io.sierra.storage.meta.FormatFeatures} currently enabled in the store. */
     default Set<String> features() {
         return Set.of();
     }
@@ -101,16 +99,31 @@ public interface Node extends AutoCloseable {
      * Performs a read-index request: finds the latest committed end of a partition, and lets local
      * readers see up to that end. Never blocks.
      */
-    default void readIndex(int partitionId, LatestEnd receiver) {
-        findLatestEnd(partitionId, receiver);
+    default void readIndex(int partitionId, ReadIndexCallback receiver) {
+        receiver.found(reader().watermark(partitionId), null);
+    }
+
+    /** Returns the means to make reads current; null if this node {@link #seesLatest}. */
+    default @Nullable ReadBarriers readBarriers() {
+        return null;
     }
 
     /**
-     * @deprecated Use {@link #readIndex}.
+     * Starts a read barrier. Never blocks.
+     *
+     * @return completes on any thread: with null once local readers see all events of the
+     *     partitions that were acknowledged on any node before this call, or else with the first
+     *     failure
      */
-    @Deprecated
-    default void findLatestEnd(int partitionId, LatestEnd receiver) {
-        receiver.found(reader().watermark(partitionId), null);
+    default CompletableFuture<@Nullable Failure> readBarrier(int[] partitionIds) {
+        CompletableFuture<@Nullable Failure> barrier = new CompletableFuture<>();
+        ReadBarriers barriers = readBarriers();
+        if (barriers == null) {
+            barrier.complete(null);
+        } else {
+            barriers.start(partitionIds, barrier::complete);
+        }
+        return barrier;
     }
 
     /** Blocks until local reads of a partition are up to date; returns a failure, or null. */
@@ -125,43 +138,34 @@ public interface Node extends AutoCloseable {
 
     /**
      * Blocks until readers on all other nodes see a partition up to a committed end. Skips nodes
-     * that are down, do not respond within a second, or run an older release.
+     * that are down or do not respond within a second.
      *
      * @param end exclusive end sequence
      */
-    default void awaitVisibleOnAllNodes(int partitionId, long end) {
-        showEverywhere(partitionId, end);
-    }
+    default void awaitVisibleOnAllNodes(int partitionId, long end) {}
 
     /**
-     * @deprecated Use {@link #awaitVisibleOnAllNodes}.
+     * Adds a listener that gets the partition id before this node answers another node's {@link
+     * #awaitVisibleOnAllNodes}.
      */
-    @Deprecated
-    default void showEverywhere(int partitionId, long end) {}
-
-    /** Adds a listener that gets the partition id before this node confirms a read barrier. */
     default void onShow(IntConsumer listener) {}
+
+    /** Returns the tracker of all nodes' user lists; null for a standalone node. */
+    default @Nullable UserListTracker userList() {
+        return null;
+    }
 
     /** Returns the ends of all partitions for a backup, or throws with the reason. Blocks. */
     default ConsistentSnapshot consistentSnapshot() throws IOException {
-        return cut();
+        throw new IOException("this node does not support backups");
     }
 
     /**
      * Like {@link #consistentSnapshot}, but the end of a partition is -1 if it is loading or has no
      * leader, and -2 if it is offline.
      */
-    @Internal
     default ConsistentSnapshot snapshotOfAvailable() throws IOException {
         return consistentSnapshot();
-    }
-
-    /**
-     * @deprecated Use {@link #consistentSnapshot}.
-     */
-    @Deprecated
-    default ConsistentSnapshot cut() throws IOException {
-        throw new IOException("this node does not support backups");
     }
 
     /**
@@ -174,25 +178,22 @@ public interface Node extends AutoCloseable {
         throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
-    /**
-     * Recovers the partitions without a quorum. Blocks, and throws like {@link #resize}. Not public
-     * API.
-     */
-    default List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
+    /** Recovers the partitions without a quorum. Blocks, and throws like {@link #resize}. */
+    default List<QuorumRecoveryOutcome> recoverPartitions(QuorumRecoveryRequest request)
+            throws IOException {
         throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
     /** Sets the receiver of the rewinds that other nodes begin in a recovery. */
-    @Internal
-    default void onRewind(RecoveryRequest.RewindReceiver receiver) {}
+    default void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {}
 
-    /** Returns why this node must not serve clients, or null. Not public API. */
-    default @Nullable Fence fence() {
+    /** Returns why this node must not serve clients, or null. */
+    default @Nullable FencingReason fence() {
         return null;
     }
 
     /** Returns each node's erasure progress for a stream, or for all streams if null. Blocks. */
-    default List<NodeErasures> erasures(@Nullable StreamId streamId) {
+    default List<NodeErasureStatus> erasures(@Nullable StreamId streamId) {
         return List.of();
     }
 
@@ -202,19 +203,16 @@ public interface Node extends AutoCloseable {
     }
 
     /** Returns the sizes of this node's compressed segments, and the remaining work. */
-    @Internal
     default CompressionStatus compressionStatus() {
         return CompressionStatus.NONE;
     }
 
     /** Returns how fast this node receives history from other nodes, and why it pauses. */
-    @Internal
     default ReplicaCopyProgress.Reading copyReading() {
         return ReplicaCopyProgress.Reading.IDLE;
     }
 
     /** Returns null unless this node is copying another node's files. */
-    @Internal
     default @Nullable CloneProgress cloneProgress() {
         return null;
     }
@@ -225,7 +223,7 @@ public interface Node extends AutoCloseable {
     }
 
     /** Returns true if so many tombstones await compaction that retention should pause. */
-    default boolean hasTooManyOrders(int partitionId) {
+    default boolean hasTooManyTombstones(int partitionId) {
         return false;
     }
 
@@ -244,20 +242,19 @@ public interface Node extends AutoCloseable {
     }
 
     /**
-     * The unconfirmed clock jumps in milliseconds, by node index. Nodes that are down, do not
-     * answer or run 0.2.0 are omitted. Blocks.
+     * The unconfirmed clock jumps in milliseconds, by node index. Nodes that are down or do not
+     * answer are omitted. Blocks.
      */
     default Map<Integer, Long> clockJumps() {
         return Map.of();
     }
 
-    /** Returns the zones and node operations; null for a standalone node. Not public API. */
+    /** Returns the zones and node operations; null for a standalone node. */
     default @Nullable TopologyAdmin topology() {
         return null;
     }
 
     /** Returns the service that fires deadlines; null if there is none. */
-    @Internal
     default @Nullable DeadlineService deadlines() {
         return null;
     }
@@ -265,6 +262,11 @@ public interface Node extends AutoCloseable {
     /** Returns true if this node believes that it leads the partition. */
     default boolean leads(int partitionId) {
         return true;
+    }
+
+    /** Returns true if this node knows a leader of the partition, which may be this node. */
+    default boolean knowsLeaderOf(int partitionId) {
+        return leads(partitionId) || leaderElsewhere(partitionId) >= 0;
     }
 
     /** Returns the index of this node in its cluster; -1 if standalone. */
@@ -286,9 +288,7 @@ public interface Node extends AutoCloseable {
     }
 
     /** Returns the status of the cluster; null if standalone. */
-    default @Nullable ClusterStatus clusterStatus() {
-        return null;
-    }
+    @Nullable ClusterStatus clusterStatus();
 
     /** Returns why replication to this node is stalled, such as a full disk; empty if it is not. */
     default String stall() {
@@ -296,15 +296,15 @@ public interface Node extends AutoCloseable {
     }
 
     /** Returns what keeps this node from giving complete answers. */
-    @Internal
-    default Availability availability() {
-        return Availability.STANDALONE;
+    default NodeAvailability availability() {
+        return NodeAvailability.STANDALONE;
     }
 
-    /** Returns the durations of log syncs since startup. */
-    default DurationCounts syncTimes() {
-        return new DurationCounts();
-    }
+    /**
+     * Sets the listener that receives the duration of each log sync, in nanoseconds. The writer
+     * threads call it, so it must return quickly.
+     */
+    default void onSync(LongConsumer listener) {}
 
     /** Returns how many appends this node has rejected for back-pressure since startup. */
     default BackPressureCounts backPressure() {
@@ -325,7 +325,6 @@ public interface Node extends AutoCloseable {
     void close();
 
     /** Returns the data directory; null if the node has none. */
-    @Internal
     default @Nullable Device directory() {
         return null;
     }

@@ -1,7 +1,8 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.agent.SyncPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -73,26 +74,5 @@ public record NodeOptions(
                 writerThreads,
                 subscriptionThreads,
                 options);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor, with a null cluster.
-     */
-    @Deprecated
-    public NodeOptions(
-            Path directory,
-            StoreOptions store,
-            SyncPolicy syncPolicy,
-            Duration syncInterval,
-            int writerThreads,
-            int subscriptionThreads) {
-        this(
-                directory,
-                store,
-                syncPolicy,
-                syncInterval,
-                writerThreads,
-                subscriptionThreads,
-                /* cluster= */ null);
     }
 }

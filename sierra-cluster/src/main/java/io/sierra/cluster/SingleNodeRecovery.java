@@ -1,30 +1,33 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.membership.ClusterSize;
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.RemovedReplicas;
-import io.sierra.cluster.membership.internal.Topology;
-import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.cluster.membership.ReplicaPlacement;
+import io.sierra.cluster.membership.Topology;
+import io.sierra.cluster.membership.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.ConfigurationCodec;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.PendingRewind;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.DirectoryRole;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recovers a node whose cluster has permanently lost its quorum. Like a restored store, the node
@@ -33,8 +36,10 @@ import java.util.TreeMap;
  */
 public final class SingleNodeRecovery implements AutoCloseable {
     private final Device device;
-    private final EventStore store;
-    private final Identity identity;
+    private final StoreEngine store;
+
+    /** Null if the file is missing or corrupt. */
+    private final @Nullable NodeIdentity identity;
 
     /**
      * What this node stores of one partition.
@@ -50,7 +55,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
         }
     }
 
-    private SingleNodeRecovery(Device device, EventStore store, Identity identity) {
+    private SingleNodeRecovery(Device device, StoreEngine store, @Nullable NodeIdentity identity) {
         this.device = device;
         this.store = store;
         this.identity = identity;
@@ -58,24 +63,38 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Opens a stopped node's data directory; throws if it is in use or not a cluster node's. */
     public static SingleNodeRecovery open(Path directory) throws IOException {
-        if (!Files.exists(directory.resolve(Identity.PATH))) {
-            throw new IOException(directory + " is not the data directory of a cluster node");
+        if (!Files.isDirectory(directory)) {
+            throw notAClusterNode(directory);
         }
         Device device = FileDevice.open(directory);
-        Identity identity;
         StoreOptions options;
         try {
-            identity = Identity.read(device);
-            options = optionsFor(MetaFile.read(device));
+            if (DirectoryRole.of(device) == DirectoryRole.INDEPENDENT) {
+                throw notAClusterNode(directory);
+            }
+            options = optionsFor(StoreMetadata.read(device));
         } catch (IOException e) {
             device.close();
             throw e;
         }
-        return new SingleNodeRecovery(device, EventStore.openReplica(device, options), identity);
+        StoreEngine store = StoreEngine.openReplica(device, options, InstantSource.system());
+        return new SingleNodeRecovery(device, store, identityIn(device));
+    }
+
+    private static IOException notAClusterNode(Path directory) {
+        return new IOException(directory + " is not the data directory of a cluster node");
+    }
+
+    private static @Nullable NodeIdentity identityIn(Device device) {
+        try {
+            return NodeIdentity.read(device);
+        } catch (IOException _) {
+            return null; // only the report needs the identity
+        }
     }
 
     /** Returns options that load the whole store at open, however long that takes. */
-    private static StoreOptions optionsFor(MetaFile meta) {
+    private static StoreOptions optionsFor(StoreMetadata meta) {
         StoreOptions defaults = StoreOptions.defaults();
         return new StoreOptions(
                 meta.partitioning(),
@@ -83,11 +102,13 @@ public final class SingleNodeRecovery implements AutoCloseable {
                 defaults.cacheBytes(),
                 defaults.indexBytes(),
                 defaults.maxMappings(),
-                /* maxRebuildBytesAtOpen= */ Long.MAX_VALUE);
+                /* maxRebuildBytesAtOpen= */ Long.MAX_VALUE,
+                defaults.eraseDelayMillis());
     }
 
-    public int nodeIndex() {
-        return identity.nodeIndex();
+    /** Returns the node's index; empty if its identity file is missing or corrupt. */
+    public OptionalInt nodeIndex() {
+        return identity == null ? OptionalInt.empty() : OptionalInt.of(identity.nodeIndex());
     }
 
     /** Returns what this node stores of each partition, ordered by id. */
@@ -104,22 +125,28 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return partitions;
     }
 
-    /** Returns the assigned nodes of each partition whose local copy may be outdated or absent. */
-    @Internal
+    /**
+     * Returns the assigned nodes of each partition whose local copy may be outdated or absent. The
+     * result is empty if the {@link #nodeIndex} is unknown.
+     */
     public SortedMap<Integer, List<Integer>> heldElsewhere() throws IOException {
+        return identity == null ? new TreeMap<>() : heldElsewhere(identity);
+    }
+
+    private SortedMap<Integer, List<Integer>> heldElsewhere(NodeIdentity self) throws IOException {
         int count = store.partitioning().partitionCount();
-        ClusterSize size = ClusterSize.read(device, identity, new ClusterSize.Wanted(0, 0));
+        ClusterSize size = ClusterSize.read(device, self, new ClusterSize.Wanted(0, 0));
         SortedMap<Integer, List<Integer>> elsewhere = new TreeMap<>();
-        if (identity.clusterId() == null || !size.isAgreed()) {
+        if (self.clusterId() == null || !size.isAgreed()) {
             return elsewhere;
         }
-        Topology topology = TopologyAgreement.read(device, identity.clusterId());
-        Placement placement =
+        Topology topology = TopologyAgreement.read(device, self.clusterId());
+        ReplicaPlacement placement =
                 topology.exists()
-                        ? Placement.of(count, topology)
-                        : Placement.of(count, size.nodeCount(), size.replicationFactor());
+                        ? ReplicaPlacement.of(count, topology)
+                        : ReplicaPlacement.of(count, size.nodeCount(), size.replicationFactor());
         RemovedReplicas removed = new RemovedReplicas();
-        removed.load(device, identity.clusterId());
+        removed.load(device, self.clusterId());
         for (int id = 0; id < count; id++) {
             byte[] configuration =
                     store.bucket(store.partitioning().bucketOf(id))
@@ -128,10 +155,10 @@ public final class SingleNodeRecovery implements AutoCloseable {
             boolean isVoter =
                     ConfigurationCodec.decode(ByteBuffer.wrap(configuration))
                             .voters()
-                            .contains(new Member(nodeIndex(), identity.incarnation()));
+                            .contains(new Member(self.nodeIndex(), self.incarnation()));
             if (!isVoter
                     || removed.of(id) != null
-                    || !placement.replicasOf(id).contains(nodeIndex())) {
+                    || !placement.replicasOf(id).contains(self.nodeIndex())) {
                 elsewhere.put(id, placement.replicasOf(id));
             }
         }
@@ -149,31 +176,16 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return damaged;
     }
 
-    /** Deletes the node's cluster identity, so that it next starts independently. */
+    /** Makes the node start independently from now on. Can be repeated after a crash. */
     public void leaveCluster() throws IOException {
-        var _ = PendingRewind.create(device, committedEnds(store));
+        var _ = PendingRewind.create(device, committedEnds());
         if (!ClusterSize.isStored(device)) {
             ClusterSize.NONE.write(device); // lets a node other than node 0 found a cluster
         }
-        device.delete(Identity.PATH);
-        device.syncDirectory("");
+        DirectoryRole.leaveCluster(device);
     }
 
-    /** Completes the recovery of a node whose operator has deleted the identity file. */
-    static void storeRewindIfIdentityWasDeleted(Device device, EventStore store)
-            throws IOException {
-        if (!device.exists(Identity.PATH) && ClusterSize.isStored(device)) {
-            Map<Integer, Long> ends = committedEnds(store);
-            // An empty node joins the existing cluster, which has lost nothing.
-            if (ends.values().stream().anyMatch(end -> end > 0)
-                    && PendingRewind.readAll(device).stream()
-                            .noneMatch(rewind -> rewind.ends().equals(ends))) {
-                var _ = PendingRewind.create(device, ends);
-            }
-        }
-    }
-
-    private static Map<Integer, Long> committedEnds(EventStore store) {
+    private Map<Integer, Long> committedEnds() {
         Map<Integer, Long> ends = new TreeMap<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             ends.put(id, store.bucket(store.partitioning().bucketOf(id)).watermark(id).end());

@@ -1,7 +1,14 @@
 /**
- * The node API through which the server appends, reads and subscribes. Start with {@link Node}. Its
- * implementation, {@link LocalNode}, opens the store and assembles the subpackages, which never
- * refer back to that class.
+ * One node of the event store, standalone or in a cluster: the layer between the server's commands
+ * and the storage engine. Start with {@link Node}, the interface through which the server appends,
+ * reads and subscribes. Its implementation, {@link LocalNode}, opens the store and assembles the
+ * subpackages, which never refer back to that class.
+ *
+ * <p>An append passes through {@code io.sierra.cluster.node}, {@code io.sierra.cluster.routing} to
+ * the partition's leader, and {@code io.sierra.cluster.replica}, which runs the Raft-like protocol
+ * of {@code io.sierra.cluster.partition}. Reads use {@code io.sierra.cluster.remote} and {@code
+ * io.sierra.cluster.subscription}. {@code io.sierra.cluster.manager} decides which nodes are
+ * members.
  */
 @NullMarked
 package io.sierra.cluster;

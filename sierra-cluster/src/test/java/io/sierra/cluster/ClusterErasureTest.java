@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.status.NodeErasureStatus;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -13,8 +14,8 @@ import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -68,9 +69,9 @@ final class ClusterErasureTest {
                 () ->
                         node.awaitLatestEnd(partitionId) == null
                                 && node.failureOf(partitionId) == null);
-        EraseOrder tombstone =
+        NewTombstone tombstone =
                 Objects.requireNonNull(
-                        EraseOrder.of(
+                        NewTombstone.of(
                                 node.reader(),
                                 partitionId,
                                 CUSTOMER,
@@ -152,7 +153,7 @@ final class ClusterErasureTest {
     /** Returns the number of pending tombstones on each node; -1 where unknown. */
     private static List<Integer> waiting(LocalNode asked) {
         return asked.erasures(CUSTOMER).stream()
-                .map(NodeErasures::status)
+                .map(NodeErasureStatus::status)
                 .map(status -> status == null ? -1 : status.waiting())
                 .toList();
     }
@@ -263,7 +264,7 @@ final class ClusterErasureTest {
                 file, Files.readString(file, ISO_8859_1).replace("lives", "lived"), ISO_8859_1);
 
         try (LocalNode node = LocalNode.open(options)) {
-            for (NodeErasures told :
+            for (NodeErasureStatus told :
                     List.of(node.erasures(CUSTOMER).getFirst(), node.erasures(null).getFirst())) {
                 assertThat(told.status()).isNull();
                 assertThat(told.problem()).contains("data.evts at offset ", "sierradb verify");
@@ -313,7 +314,7 @@ final class ClusterErasureTest {
     /** Returns the number of nodes that report no pending erasures. */
     private static long countDone(LocalNode node) {
         return node.erasures(CUSTOMER).stream()
-                .map(NodeErasures::status)
+                .map(NodeErasureStatus::status)
                 .filter(status -> status != null && status.waiting() == 0)
                 .count();
     }

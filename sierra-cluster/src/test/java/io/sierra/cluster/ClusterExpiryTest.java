@@ -3,14 +3,15 @@ package io.sierra.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.status.NodeErasureStatus;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ final class ClusterExpiryTest {
     @TempDir Path directory;
 
     private static PartitionKey key() {
-        return KeyRule.TAG.keyOf(SENSOR);
+        return PartitionKeyRule.TAG.keyOf(SENSOR);
     }
 
     private static int partitionId(LocalNode node) {
@@ -64,9 +65,9 @@ final class ClusterExpiryTest {
 
     private static void trim(LocalNode node, StreamId stream, long beforeVersion) throws Exception {
         int id = partitionId(node);
-        EraseOrder tombstone =
+        NewTombstone tombstone =
                 Objects.requireNonNull(
-                        ExpiryOrders.trim(
+                        ExpiryTombstoneFactory.trim(
                                 node.reader(),
                                 id,
                                 stream,
@@ -98,7 +99,7 @@ final class ClusterExpiryTest {
                 "the files are written again",
                 () ->
                         asked.erasures(null).stream()
-                                        .map(NodeErasures::status)
+                                        .map(NodeErasureStatus::status)
                                         .filter(status -> status != null && status.waiting() == 0)
                                         .count()
                                 == nodes);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.cluster.subscription.Subscriber;
@@ -370,6 +371,7 @@ final class ClusterResizeTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
+                            node.subscriptions().clusterGuard(),
                             this)
                     .start();
         }

@@ -2,13 +2,16 @@ package io.sierra.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.protocol.id.KeyRule;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.Features;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,8 +49,11 @@ final class ClusterTest {
             for (int i = 0; i < 3; i++) {
                 LocalNode node = cluster.node(i);
                 TestCluster.await("node " + i + " has the long id", () -> eventsOf(node) == 31);
-                assertThat(EventStore.meta(cluster.options(i).directory()).orElseThrow().features())
-                        .contains(Features.LONG_IDS);
+                assertThat(
+                                StoreMetadata.readIfPresent(cluster.options(i).directory())
+                                        .orElseThrow()
+                                        .features())
+                        .contains(FormatFeatures.LONG_IDS);
             }
         }
     }
@@ -103,7 +109,7 @@ final class ClusterTest {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             NodeOptions options = cluster.options(0);
             try (EventStore old = EventStore.open(options.directory(), options.store())) {
-                old.setFeatures(Set.of()); // as if an old release had created it
+                old.engine().setFeatures(Set.of()); // as if an old release had created it
             }
             try (LocalNode alone = LocalNode.open(options)) {
                 for (int i = 0; i < 50; i++) {
@@ -121,7 +127,7 @@ final class ClusterTest {
             TestCluster.await("the last node has all", () -> eventsOf(last) == 52);
             assertThat(List.of(first, cluster.node(1), last))
                     .as("it is the rule of the store that there was")
-                    .allMatch(node -> node.keyRule() == KeyRule.NAME);
+                    .allMatch(node -> node.keyRule() == PartitionKeyRule.NAME);
         }
     }
 
@@ -137,7 +143,9 @@ final class ClusterTest {
             cluster.wipe(2);
             LocalNode back = cluster.start(2);
             TestCluster.await("it has all", () -> eventsOf(back) == 50);
-            assertThat(back.keyRule()).isEqualTo(KeyRule.TAG).isEqualTo(cluster.node(0).keyRule());
+            assertThat(back.keyRule())
+                    .isEqualTo(PartitionKeyRule.TAG)
+                    .isEqualTo(cluster.node(0).keyRule());
             TestCluster.await("it decides again", () -> hasVoters(back, 3));
             cluster.stop(0);
             assertThat(TestCluster.append(back, "order-0", new ExpectedVersion.Exactly(0), null))
@@ -147,14 +155,18 @@ final class ClusterTest {
     }
 
     @Test
-    void lostQuorum_rejectsAppends_andFailsSubscriptionsWithHeartbeats() throws Exception {
+    void lostQuorum_rejectsAppends_andEndsAllButSilentLocalSubscriptions() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             TestCluster.append(cluster.node(0), "s", ANY, null);
             TestCluster.await("all have three voters", () -> hasVoters(cluster.node(0), 3));
             CollectingSubscriber beating =
-                    CollectingSubscriber.ofAll(cluster.node(0), /* heartbeatMillis= */ 100);
+                    CollectingSubscriber.ofAll(
+                            cluster.node(0), /* heartbeatMillis= */ 100, StalenessGuard.NONE);
             CollectingSubscriber waiting =
+                    CollectingSubscriber.ofAll(
+                            cluster.node(0), /* heartbeatMillis= */ 0, StalenessGuard.NONE);
+            CollectingSubscriber current =
                     CollectingSubscriber.ofAll(cluster.node(0), /* heartbeatMillis= */ 0);
             TestCluster.await("there are heartbeats", () -> beating.heartbeats.get() > 1);
             cluster.stop(1);
@@ -165,6 +177,8 @@ final class ClusterTest {
             TestCluster.await("the subscription ends", () -> !beating.failures.isEmpty());
             assertThat(beating.failures).hasOnlyElementsOfType(Failure.NoLeader.class);
             assertThat(beating.heartbeats.get() - heartbeats).as("for a moment").isLessThan(20);
+            TestCluster.await("the node is cut off", () -> !current.failures.isEmpty());
+            assertThat(current.failures).containsExactly(new Failure.NoMajority());
             assertThat(eventsOf(cluster.node(0))).as("what can be read").isEqualTo(1);
             cluster.start(1);
             assertThat(TestCluster.append(cluster.node(0), "s", ANY, null))

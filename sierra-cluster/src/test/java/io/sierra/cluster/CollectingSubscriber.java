@@ -2,6 +2,7 @@ package io.sierra.cluster;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Positions;
+import io.sierra.cluster.subscription.StalenessGuard;
 import io.sierra.cluster.subscription.Subscriber;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
@@ -21,6 +22,10 @@ final class CollectingSubscriber implements Subscriber {
 
     /** Subscribes to all partitions from their beginning. */
     static CollectingSubscriber ofAll(LocalNode node, long heartbeatMillis) {
+        return ofAll(node, heartbeatMillis, node.subscriptions().clusterGuard());
+    }
+
+    static CollectingSubscriber ofAll(LocalNode node, long heartbeatMillis, StalenessGuard guard) {
         CollectingSubscriber collector = new CollectingSubscriber();
         SubscriptionOptions options =
                 new SubscriptionOptions(
@@ -39,6 +44,7 @@ final class CollectingSubscriber implements Subscriber {
                                 Long.MAX_VALUE,
                                 options),
                         EventFilter.ALL,
+                        guard,
                         collector)
                 .start();
         return collector;

@@ -3,12 +3,13 @@ package io.sierra.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.cluster.internal.RecoveryOutcome;
-import io.sierra.cluster.internal.RecoveryOutcome.Action;
-import io.sierra.cluster.internal.RecoveryRequest;
-import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.RemovedReplicas;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.QuorumRecoveryOutcome;
+import io.sierra.cluster.status.QuorumRecoveryOutcome.Action;
+import io.sierra.cluster.status.QuorumRecoveryRequest;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.check.PendingRewind;
@@ -52,20 +53,21 @@ final class DisasterRecoveryTest {
             awaitMembers(cluster, 0, 1, 2);
             assertThatThrownBy(() -> recover(cluster, 3)).hasMessageContaining("node 4 is down");
 
-            List<RecoveryOutcome> plan =
+            List<QuorumRecoveryOutcome> plan =
                     cluster.node(1)
                             .recoverPartitions(
-                                    new RecoveryRequest(Set.of(3, 4), /* isDryRun= */ true));
+                                    new QuorumRecoveryRequest(
+                                            Set.of(3, 4), /* isDryRun= */ true, _ -> null));
             assertThat(plan)
                     .filteredOn(it -> it.action() == Action.RECOVER)
                     .allMatch(it -> it.detail().contains("may lose"))
-                    .map(RecoveryOutcome::partitionId)
+                    .map(QuorumRecoveryOutcome::partitionId)
                     .isNotEmpty()
                     .isEqualTo(stalled);
             List<PendingRewind> received = new CopyOnWriteArrayList<>();
             List.of(0, 1, 2).forEach(node -> cluster.node(node).onRewind(received::add));
-            RecoveryRequest request =
-                    new RecoveryRequest(
+            QuorumRecoveryRequest request =
+                    new QuorumRecoveryRequest(
                             Set.of(3, 4),
                             /* isDryRun= */ false,
                             ends -> new PendingRewind(1, ends, Set.of()));
@@ -195,7 +197,7 @@ final class DisasterRecoveryTest {
             cluster.stop(1);
             Path data = cluster.options(0).directory();
             try (Device device = FileDevice.open(data)) {
-                UUID clusterId = Identity.read(device).clusterId();
+                UUID clusterId = NodeIdentity.read(device).clusterId();
                 RemovedReplicas removed = new RemovedReplicas();
                 removed.set(0, new RemovedReplicas.Removal(/* configurationIndex= */ 1_000, term));
                 removed.save(device, clusterId);
@@ -298,10 +300,11 @@ final class DisasterRecoveryTest {
         }
     }
 
-    private static List<RecoveryOutcome> recover(TestCluster cluster, Integer... lost)
+    private static List<QuorumRecoveryOutcome> recover(TestCluster cluster, Integer... lost)
             throws IOException {
         return cluster.node(0)
-                .recoverPartitions(new RecoveryRequest(Set.of(lost), /* isDryRun= */ false));
+                .recoverPartitions(
+                        new QuorumRecoveryRequest(Set.of(lost), /* isDryRun= */ false, _ -> null));
     }
 
     private static void append(LocalNode node) throws Exception {

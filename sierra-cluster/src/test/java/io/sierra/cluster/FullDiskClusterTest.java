@@ -11,9 +11,9 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
@@ -151,9 +151,9 @@ final class FullDiskClusterTest {
 
     private static void deleteLog(LocalNode node) throws Exception {
         assertThat(node.awaitLatestEnd(0)).isNull();
-        EraseOrder tombstone =
+        NewTombstone tombstone =
                 Objects.requireNonNull(
-                        ExpiryOrders.trimAll(
+                        ExpiryTombstoneFactory.trimAll(
                                 node.reader(),
                                 0,
                                 LOG,

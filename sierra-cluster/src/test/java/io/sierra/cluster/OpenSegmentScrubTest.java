@@ -3,13 +3,14 @@ package io.sierra.cluster;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
+import io.sierra.storage.agent.SyncPolicy;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -52,7 +53,7 @@ final class OpenSegmentScrubTest {
                         /* subscriptionThreads= */ 1,
                         /* cluster= */ null);
         try (LocalNode node = LocalNode.open(options)) {
-            node.startScrub(CONTINUOUS);
+            node.maintenance().startScrub(CONTINUOUS);
             for (int i = 0;
                     node.store().bucket(0).segments() < 6 || node.scrubStatus().passes() < 5;
                     i++) {
@@ -89,7 +90,7 @@ final class OpenSegmentScrubTest {
                         Files.readString(file, ISO_8859_1).indexOf("the payload"));
             }
 
-            node.startScrub(CONTINUOUS);
+            node.maintenance().startScrub(CONTINUOUS);
             TestCluster.await(
                     "the segment is healed",
                     () -> node.store().healingStatus().healedSegments() > 0);

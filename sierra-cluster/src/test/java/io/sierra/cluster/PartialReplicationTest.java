@@ -2,7 +2,8 @@ package io.sierra.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Partition;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
@@ -13,8 +14,8 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -112,11 +113,11 @@ final class PartialReplicationTest {
     private static List<String> listedBy(LocalNode node) throws IOException {
         EventReader reader = node.reader();
         List<String> found = new ArrayList<>();
-        StreamRange range = StreamRange.ALL;
+        StreamNameRange range = StreamNameRange.ALL;
         boolean more = true;
         while (more) {
             long[] ends = reader.watermarks(node.partitioning());
-            StreamPage page = reader.listStreams(range, 7, ends);
+            StreamListPage page = reader.listStreams(range, 7, ends);
             page.streams().forEach(stream -> found.add(stream.streamId().toString()));
             more = page.hasMore();
             range = more ? range.after(page.goesOnAfter().orElseThrow().utf8()) : range;
@@ -220,6 +221,7 @@ final class PartialReplicationTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
+                            node.subscriptions().clusterGuard(),
                             one)
                     .start();
             appendToAll(cluster, 1);

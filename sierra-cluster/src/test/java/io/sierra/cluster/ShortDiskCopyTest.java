@@ -9,8 +9,8 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.resources.BulkWritePolicy.Decision;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,8 +70,9 @@ final class ShortDiskCopyTest {
             cluster.clock = InstantSource.offset(InstantSource.system(), Duration.ofDays(200));
             LocalNode replaced = cluster.start(2);
             awaitVoters(replaced);
-            replaced.startArchive(
-                    new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
+            replaced.maintenance()
+                    .startArchive(
+                            new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
 
             TestCluster.await(
                     "a segment moves", () -> replaced.archiveStatus().archivedSegments() > 0);

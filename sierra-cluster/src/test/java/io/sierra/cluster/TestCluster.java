@@ -1,5 +1,8 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
@@ -11,7 +14,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
@@ -95,6 +98,7 @@ public final class TestCluster implements AutoCloseable {
                         /* keys= */ null,
                         moveBytesPerSecond,
                         "127.0.0.1:" + (9090 + index),
+                        /* tlsAddress= */ "",
                         "test",
                         Duration.ofSeconds(10));
         LocalNode node =
@@ -103,7 +107,8 @@ public final class TestCluster implements AutoCloseable {
                         device,
                         clock,
                         DeadlineOptions.DEFAULT,
-                        zones.apply(index));
+                        zones.apply(index),
+                        CloneOptions.OFF);
         set(index, node);
         return node;
     }

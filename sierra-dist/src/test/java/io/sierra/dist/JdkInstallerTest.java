@@ -362,10 +362,9 @@ class JdkInstallerTest {
                         .formatted(jdk(folder.resolve("conda-jdk")), command));
     }
 
-    /** Creates a JDK whose {@code java} also reports variables that the server would warn about. */
     private static Path jdk(Path home) throws IOException {
         ScriptRunner.write(home.resolve("release"), "JAVA_VERSION=\"99.0.1\"\n");
-        script(home.resolve("bin/java"), "echo java 99 $SIERRA_NO_DOWNLOAD $SIERRA_ADOPTIUM_URL");
+        script(home.resolve("bin/java"), "echo java 99");
         script(home.resolve("bin/javac"), "");
         return home;
     }

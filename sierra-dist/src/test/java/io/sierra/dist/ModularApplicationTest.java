@@ -12,31 +12,48 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs an application with {@code module-info.java}, with the released jars on the module path. */
+/**
+ * Embeds a server as {@code docs/java/embedding.md} describes, with all jars on the module path.
+ */
 @SystemTest
 class ModularApplicationTest {
+    /** The manual of 0.10.0 also names the last three modules. */
+    private static final String MODULE_INFO =
+            """
+            module app {
+                requires sierra.cluster;
+                requires sierra.server;
+                requires sierra.server.common;
+                requires sierra.groups;
+                requires sierra.tools;
+            }
+            """;
+
     private static final String MAIN_CLASS =
             """
             package app;
 
-            import io.sierra.server.cli.transfer.Credentials;
+            import module java.base;
+            import io.sierra.cluster.LocalNode;
+            import io.sierra.cluster.NodeOptions;
+            import io.sierra.server.SierraServer;
             import io.sierra.server.connection.FrontEndOptions;
-            import io.sierra.server.groups.PositionStreams;
-            import io.sierra.server.text.GlobPattern;
 
             public class Main {
-                public static void main(String[] arguments) {
-                    System.out.println(FrontEndOptions.class.getModule().getName());
-                    System.out.println(GlobPattern.of("order-*").matches("order-1"));
-                    System.out.println(PositionStreams.isOne("$group-mail"));
-                    System.out.println(new Credentials("reader", "secret").user());
+                public static void main(String[] arguments) throws IOException {
+                    var address = new InetSocketAddress("127.0.0.1", 0);
+                    try (var node = LocalNode.open(NodeOptions.in(Path.of("store")));
+                            var server = SierraServer.start(node, FrontEndOptions.defaultsAt(address));
+                            var socket = new Socket("127.0.0.1", server.localAddress().getPort())) {
+                        socket.getOutputStream().write("EAPPEND order-1 OrderPlaced\\r\\n".getBytes());
+                        IO.println("reply: " + new Scanner(socket.getInputStream()).nextLine());
+                    }
                 }
             }
             """;
 
     @Test
-    void requiringTheServer_providesCommonGroupAndToolClasses(@TempDir Path folder)
-            throws Exception {
+    void embeddedServer_acceptsAppend(@TempDir Path folder) throws Exception {
         Path home = UnpackedTarball.in(folder).home();
         String modulePath =
                 "--module-path="
@@ -45,8 +62,7 @@ class ModularApplicationTest {
                                 home.resolve("sierra-server.jar").toString(),
                                 home.resolve("lib").toString(),
                                 "classes");
-        ScriptRunner.write(
-                folder.resolve("module-info.java"), "module app { requires sierra.server; }");
+        ScriptRunner.write(folder.resolve("module-info.java"), MODULE_INFO);
         ScriptRunner.write(folder.resolve("app/Main.java"), MAIN_CLASS);
 
         run(
@@ -59,9 +75,15 @@ class ModularApplicationTest {
                 "module-info.java",
                 "app/Main.java");
         String output =
-                run(folder, "java", ChildJvm.QUICK_START, modulePath, "--module=app/app.Main");
+                run(
+                        folder,
+                        "java",
+                        ChildJvm.QUICK_START,
+                        modulePath,
+                        "--add-modules=ALL-MODULE-PATH",
+                        "--module=app/app.Main");
 
-        assertThat(output.lines()).containsExactly("sierra.server", "true", "true", "reader");
+        assertThat(output.lines()).anyMatch(line -> line.startsWith("reply: *"));
     }
 
     private static String run(Path folder, String tool, String... arguments)

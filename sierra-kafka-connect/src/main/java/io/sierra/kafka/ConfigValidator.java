@@ -35,9 +35,9 @@ final class ConfigValidator {
 
     private static void probe(SourceConfig config) {
         try (SierraClient client = ClientFactory.create(config, TIMEOUT)) {
-            var unused = new FeedRequests(client, config).latest().join();
+            var unused = new FeedRequestSender(client, config).latest().join();
         } catch (CompletionException e) {
-            throw StoreErrors.explain(Objects.requireNonNullElse(e.getCause(), e));
+            throw StoreErrorTranslator.explain(Objects.requireNonNullElse(e.getCause(), e));
         }
     }
 }

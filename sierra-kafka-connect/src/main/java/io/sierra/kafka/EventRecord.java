@@ -8,7 +8,10 @@ import java.util.Map;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** The Kafka record of an event. It has no timestamp, or retention would delete old history. */
+/**
+ * The Kafka record that the connector publishes for an event. It has no timestamp, because Kafka's
+ * retention would otherwise delete old events.
+ */
 final class EventRecord extends SourceRecord {
     /** An upper bound for Kafka's framing, the header names, and the headers of bounded length. */
     private static final int FRAMING_BYTES = 450;

@@ -5,15 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.EventHash;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.consumer.EventHash;
+import io.sierra.protocol.id.SystemStreamKind;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** An event with the fields that the connector publishes. */
+/**
+ * An event read from the store's feed ({@code EFEED}), with the fields that the Kafka connector
+ * publishes.
+ */
 record FeedEvent(
         String id,
         String transactionId,

@@ -3,13 +3,16 @@ package io.sierra.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.connect.errors.ConnectException;
 
-/** A reply of {@code EFEED}. */
+/**
+ * One page of events from the store's feed ({@code EFEED}), with the token from which the next page
+ * continues.
+ */
 record FeedPage(List<FeedEvent> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
     private static final RespValue TRUE = new RespValue.Bool(true);
 

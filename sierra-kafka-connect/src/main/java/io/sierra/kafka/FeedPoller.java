@@ -14,8 +14,9 @@ import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link RecordReader} on its own thread, because a read can take long, and Connect can
- * pause or stop a task only between polls. Not thread-safe.
+ * Reads events for the Kafka connector by running the {@link RecordReader} on a separate thread,
+ * because a read can take long, and Kafka Connect can pause or stop a task only between polls. Not
+ * thread-safe.
  */
 final class FeedPoller implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
@@ -26,7 +27,7 @@ final class FeedPoller implements AutoCloseable {
     private final ExecutorService executor;
     private @Nullable Future<List<EventRecord>> pending;
 
-    FeedPoller(SourceConfig config, OffsetStorageReader storedOffsets, Warnings warnings) {
+    FeedPoller(SourceConfig config, OffsetStorageReader storedOffsets, WarningSink warnings) {
         client = ClientFactory.create(config, REQUEST_TIMEOUT);
         reader = new RecordReader(client, config, storedOffsets, warnings);
         executor =

@@ -2,7 +2,10 @@ package io.sierra.kafka;
 
 import org.apache.kafka.common.config.ConfigException;
 
-/** Names the setting at fault. The message omits the value, which may contain a password. */
+/**
+ * Thrown if a connector setting is invalid. The message names the setting but omits its value,
+ * which may contain a password.
+ */
 final class InvalidSettingException extends ConfigException {
     private static final long serialVersionUID = 1L;
 

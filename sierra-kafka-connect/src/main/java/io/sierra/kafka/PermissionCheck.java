@@ -14,18 +14,21 @@ final class PermissionCheck {
     /** The end of a prefix, from the first character that is not literal in an ACL rule. */
     private static final Pattern NOT_LITERAL = Pattern.compile("[*?\\[\\\\\\s].*", Pattern.DOTALL);
 
-    private final FeedRequests requests;
+    private final FeedRequestSender requests;
     private final SourceConfig config;
-    private final Warnings warnings;
-    private final Throttle throttle;
+    private final WarningSink warnings;
+    private final OncePerMinuteLimiter throttle;
     private final Set<String> reported = new HashSet<>();
 
     PermissionCheck(
-            FeedRequests requests, SourceConfig config, Warnings warnings, LongSupplier nanoClock) {
+            FeedRequestSender requests,
+            SourceConfig config,
+            WarningSink warnings,
+            LongSupplier nanoClock) {
         this.requests = requests;
         this.config = config;
         this.warnings = warnings;
-        this.throttle = new Throttle(nanoClock);
+        this.throttle = new OncePerMinuteLimiter(nanoClock);
     }
 
     void runIfDue() throws InterruptedException, ExecutionException {
@@ -48,7 +51,7 @@ final class PermissionCheck {
             requests.requireAccess(prefix.isEmpty() ? "*" : prefix).get();
             return true;
         } catch (ExecutionException e) {
-            if (StoreErrors.isForbidden(e.getCause())) {
+            if (StoreErrorTranslator.isForbidden(e.getCause())) {
                 return false;
             }
             throw e;

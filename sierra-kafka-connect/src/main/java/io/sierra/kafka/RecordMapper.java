@@ -1,7 +1,7 @@
 package io.sierra.kafka;
 
 import io.sierra.protocol.id.SnapshotStreams;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,13 +11,13 @@ final class RecordMapper {
     private final String topic;
     private final String deletionsTopic;
     private final SourceFilter filter;
-    private final TildeStreamReporter tildeStreams;
+    private final SkippedStreamReporter tildeStreams;
 
-    RecordMapper(SourceConfig config, Warnings warnings) {
+    RecordMapper(SourceConfig config, WarningSink warnings) {
         topic = config.getString(SourceConfig.TOPIC);
         deletionsTopic = config.getString(SourceConfig.DELETIONS_TOPIC);
         filter = config.filter();
-        tildeStreams = new TildeStreamReporter(warnings);
+        tildeStreams = new SkippedStreamReporter(warnings);
     }
 
     /** Returns the records of the events to publish, and advances the offsets past the page. */

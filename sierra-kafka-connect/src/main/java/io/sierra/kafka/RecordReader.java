@@ -1,7 +1,7 @@
 package io.sierra.kafka;
 
 import io.sierra.client.SierraClient;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -11,17 +11,18 @@ import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the feed from the stored offsets, and retries outages without a limit. Not thread-safe.
+ * Reads the store's events page by page, starting at the offsets that Kafka Connect has stored, and
+ * converts them to Kafka records. Retries outages without a limit. Not thread-safe.
  */
 final class RecordReader {
     private static final long RETRY_DELAY_MILLIS = 1_000;
 
     private final SourceFilter filter;
     private final OffsetStorageReader storedOffsets;
-    private final Warnings warnings;
-    private final FeedRequests requests;
+    private final WarningSink warnings;
+    private final FeedRequestSender requests;
     private final PermissionCheck permissions;
-    private final ExpiryCheck expiry;
+    private final ExpiredEventsCheck expiry;
     private final RecordMapper mapper;
 
     /** Null until the store has answered once. */
@@ -33,13 +34,13 @@ final class RecordReader {
             SierraClient client,
             SourceConfig config,
             OffsetStorageReader storedOffsets,
-            Warnings warnings) {
+            WarningSink warnings) {
         this.filter = config.filter();
         this.storedOffsets = storedOffsets;
         this.warnings = warnings;
-        this.requests = new FeedRequests(client, config);
+        this.requests = new FeedRequestSender(client, config);
         this.permissions = new PermissionCheck(requests, config, warnings, System::nanoTime);
-        this.expiry = new ExpiryCheck(client, config, warnings);
+        this.expiry = new ExpiredEventsCheck(client, config, warnings);
         this.mapper = new RecordMapper(config, warnings);
     }
 
@@ -63,18 +64,19 @@ final class RecordReader {
     }
 
     private void onFailure(Throwable failure) throws InterruptedException {
-        if (StoreErrors.isTemporary(failure)) {
+        if (StoreErrorTranslator.isTemporary(failure)) {
             warnings.warn(
-                    "Cannot read from the store; retrying: " + StoreErrors.messageOf(failure));
+                    "Cannot read from the store; retrying: "
+                            + StoreErrorTranslator.messageOf(failure));
             Thread.sleep(RETRY_DELAY_MILLIS);
-        } else if (!StoreErrors.isDiverged(failure)) {
-            throw new ConnectException(StoreErrors.explain(failure).getMessage(), failure);
+        } else if (!StoreErrorTranslator.isDiverged(failure)) {
+            throw new ConnectException(StoreErrorTranslator.explain(failure).getMessage(), failure);
         } else if (offsets != null && offsets.tryRewind()) {
             // The store may have lost only events that were not published.
             expiry.forgetTombstones();
         } else {
             // The rest of the server's message is a remedy for read models.
-            String cause = StoreErrors.messageOf(failure).split(";", 2)[0];
+            String cause = StoreErrorTranslator.messageOf(failure).split(";", 2)[0];
             throw new ConnectException(
                     "The connector's offsets do not match the store (%s). If you have edited an offset, check its next_sequence, set its event_hash to 0, and keep its other fields. Otherwise, the store was restored, or %s names another store. %s"
                             .formatted(cause, SourceConfig.ADDRESSES, SourceOffsets.RESET_REMEDY));

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands the feed's records to Kafka Connect, within limits on their size and total memory. */
+/**
+ * The Kafka Connect task of the connector: hands the store's events to Connect as records, within
+ * limits on their size and total memory.
+ */
 public final class SierraSourceTask extends SourceTask {
     private static final Logger LOG = LoggerFactory.getLogger(SierraSourceTask.class);
 
@@ -42,7 +45,7 @@ public final class SierraSourceTask extends SourceTask {
         SourceConfig config = new SourceConfig(settings);
         taskThread = Thread.currentThread();
         maxRecordBytes = config.maxRecordBytes();
-        Warnings warnings = message -> LOG.warn("Connector '{}': {}", config.name(), message);
+        WarningSink warnings = message -> LOG.warn("Connector '{}': {}", config.name(), message);
         ValueConverterCheck.warn(config, warnings);
         poller = new FeedPoller(config, context.offsetStorageReader(), warnings);
     }

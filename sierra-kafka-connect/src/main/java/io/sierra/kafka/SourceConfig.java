@@ -3,7 +3,7 @@ package io.sierra.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.connection.NodeAddress;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.sierra.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * The settings that decide which events are published. Every offset records them.
+ * The Kafka connector's settings that decide which events are published. Every offset that the
+ * connector stores records them.
  *
  * @param names empty to select all names
  * @param version a higher version accepts a wider filter without a reset

@@ -1,6 +1,6 @@
 package io.sierra.kafka;
 
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -10,8 +10,9 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 
 /**
- * The position after the last record of each store partition. Connect can commit any prefix of a
- * page, so the page's token cannot be the offset. Not thread-safe.
+ * Tracks the connector's position in each store partition, and computes the Kafka Connect offset of
+ * each record. Connect can commit any prefix of a page of events, so the page's resume token cannot
+ * be the offset. Not thread-safe.
  */
 final class SourceOffsets {
     static final String RESET_REMEDY =
@@ -120,7 +121,7 @@ final class SourceOffsets {
         return filter.withVersion(version);
     }
 
-    private void resumeAfter(PassedRange range) {
+    private void resumeAfter(SkippedSequenceRange range) {
         int id = range.partition();
         if (id >= 0
                 && id < published.partitionCount()
@@ -155,17 +156,18 @@ final class SourceOffsets {
         return offsets;
     }
 
-    private List<PassedRange> longestPassedRanges() {
+    private List<SkippedSequenceRange> longestPassedRanges() {
         return IntStream.range(0, published.partitionCount())
                 .mapToObj(this::passedRangeOf)
                 .filter(range -> range.length() > 0)
-                .sorted(Comparator.comparingLong(PassedRange::length).reversed())
+                .sorted(Comparator.comparingLong(SkippedSequenceRange::length).reversed())
                 .limit(MAX_PASSED_RANGES)
                 .toList();
     }
 
-    private PassedRange passedRangeOf(int id) {
-        return new PassedRange(id, published.next()[id], passed.next()[id], passed.hashes()[id]);
+    private SkippedSequenceRange passedRangeOf(int id) {
+        return new SkippedSequenceRange(
+                id, published.next()[id], passed.next()[id], passed.hashes()[id]);
     }
 
     /** Moves back to the last record of each partition. Returns false if that changes nothing. */

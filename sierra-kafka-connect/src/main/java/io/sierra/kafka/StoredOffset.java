@@ -2,7 +2,7 @@ package io.sierra.kafka;
 
 import static java.util.stream.Collectors.joining;
 
-import io.sierra.protocol.internal.EventHash;
+import io.sierra.protocol.consumer.EventHash;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ record StoredOffset(
         int hash,
         long partitionCount,
         @Nullable SourceFilter filter,
-        List<PassedRange> passed) {
+        List<SkippedSequenceRange> passed) {
 
     private static final String PARTITION = "partition";
     private static final String NEXT_SEQUENCE = "next_sequence";
@@ -47,10 +47,10 @@ record StoredOffset(
                 FILTER, filter);
     }
 
-    static Map<String, ?> withPassed(Map<String, ?> offset, List<PassedRange> ranges) {
+    static Map<String, ?> withPassed(Map<String, ?> offset, List<SkippedSequenceRange> ranges) {
         Map<String, Object> fields = new HashMap<>(offset);
         if (!ranges.isEmpty()) {
-            fields.put(PASSED, PassedRange.encodeAll(ranges));
+            fields.put(PASSED, SkippedSequenceRange.encodeAll(ranges));
         }
         return fields;
     }
@@ -74,7 +74,9 @@ record StoredOffset(
                 isEdited ? EventHash.UNKNOWN : (int) hash,
                 count,
                 filter == null ? null : SourceFilter.decode(filter.toString()),
-                passed == null || isEdited ? List.of() : PassedRange.decodeAll(passed.toString()));
+                passed == null || isEdited
+                        ? List.of()
+                        : SkippedSequenceRange.decodeAll(passed.toString()));
     }
 
     /** Returns the body of the request to Connect's offsets API that skips a record. */

@@ -1,20 +1,23 @@
 package io.sierra.kafka;
 
 import io.sierra.client.SierraClient;
-import io.sierra.client.internal.projection.ExpiryDetector;
+import io.sierra.client.internal.projection.MissedExpiredEventDetector;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.SnapshotStreams;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreams;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
-/** Reads one partition's tombstones. A user without permission sees none. Not thread-safe. */
-final class TombstoneReader implements ExpiryDetector.Tombstones {
+/**
+ * Reads the tombstones (deletion records) of one store partition, from which the connector learns
+ * which events have expired. A user without permission sees none. Not thread-safe.
+ */
+final class TombstoneReader implements MissedExpiredEventDetector.Tombstones {
     private static final String STREAM = SystemStreamKind.ERASED.id();
     private static final int PAGE_EVENTS = 500;
 
@@ -29,7 +32,7 @@ final class TombstoneReader implements ExpiryDetector.Tombstones {
 
     TombstoneReader(SierraClient client, int partition, SourceFilter filter) {
         this.client = client;
-        this.partitionKey = OwnStreams.keyOfOrders(partition).toString();
+        this.partitionKey = SystemStreams.keyOfOrders(partition).toString();
         this.filter = filter;
     }
 
@@ -49,7 +52,7 @@ final class TombstoneReader implements ExpiryDetector.Tombstones {
                 unreadVersion = version.value() + 1;
             }
         } catch (ExecutionException e) {
-            if (!StoreErrors.isForbidden(e.getCause())) {
+            if (!StoreErrorTranslator.isForbidden(e.getCause())) {
                 throw e;
             }
         }
@@ -105,6 +108,7 @@ final class TombstoneReader implements ExpiryDetector.Tombstones {
         List<Object> words = new ArrayList<>(List.of(stream, version, "-", "PARTITION_KEY", key));
         words.addAll(List.of("COUNT", count, "FIELDS", FeedEvent.FIELDS.size()));
         words.addAll(FeedEvent.FIELDS);
+        words.add("CONSISTENT"); // also on a node with local reads
         return FeedPage.eventsOf(client.command("ESCAN", words.toArray()).get());
     }
 }

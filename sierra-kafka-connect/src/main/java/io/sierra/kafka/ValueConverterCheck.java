@@ -2,7 +2,10 @@ package io.sierra.kafka;
 
 import java.util.Set;
 
-/** Detects value converters that would not publish the payload's bytes. */
+/**
+ * Detects that the connector is configured with a Kafka Connect value converter that would not
+ * publish an event's payload bytes unchanged.
+ */
 final class ValueConverterCheck {
     private static final String SETTING = "value.converter";
     private static final String TRANSFORMS = "transforms";
@@ -26,7 +29,7 @@ final class ValueConverterCheck {
     }
 
     /** Also covers an existing connector, which Connect does not validate after an upgrade. */
-    static void warn(SourceConfig config, Warnings warnings) {
+    static void warn(SourceConfig config, WarningSink warnings) {
         if (garblesPayloads(config)) {
             warnings.warn(SETTING + ": " + GARBLED);
         } else if (config.connectSetting(SETTING).isEmpty()) {

@@ -3,7 +3,7 @@ package io.sierra.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.testing.IntegrationTest;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +50,7 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         long partition = call("EAPPEND", "cart-1", "E").asDictionary().number("partition_id");
         server.appendUnchecked(
                 "$erased",
-                OwnStreams.keyOfOrders((int) partition),
+                SystemStreams.keyOfOrders((int) partition),
                 "PrefixExpired",
                 "{\"prefix\":\"cart-\",\"except\":[],\"first_sequence\":0,\"last_sequence\":0}");
         call("EAPPEND", "last", "E");

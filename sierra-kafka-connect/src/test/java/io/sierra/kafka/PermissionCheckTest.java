@@ -41,14 +41,17 @@ final class PermissionCheckTest extends AbstractTaskTest {
         try (SierraClient client = ClientFactory.create(config, Duration.ofMinutes(1))) {
             PermissionCheck check =
                     new PermissionCheck(
-                            new FeedRequests(client, config), config, warnings::add, nanos::get);
+                            new FeedRequestSender(client, config),
+                            config,
+                            warnings::add,
+                            nanos::get);
             check.runIfDue();
             grant("resetkeys");
             check.runIfDue();
             assertThat(warnings).isEmpty();
 
             for (int i = 0; i < 2; i++) {
-                nanos.addAndGet(Throttle.INTERVAL.toNanos());
+                nanos.addAndGet(OncePerMinuteLimiter.INTERVAL.toNanos());
                 check.runIfDue();
                 assertThat(warnings).hasSize(1);
             }

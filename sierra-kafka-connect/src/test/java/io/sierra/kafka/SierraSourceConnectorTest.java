@@ -1,5 +1,6 @@
 package io.sierra.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,11 @@ import io.sierra.client.SierraClient;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -101,6 +107,32 @@ final class SierraSourceConnectorTest {
             Map<String, String> errors = errorsOf(settings);
             assertThat(errors).containsOnlyKeys("sierra.password");
             assertThat(errors.toString()).doesNotContain("secret");
+        }
+    }
+
+    @Test
+    void validation_rejectsAnOlderServer() throws IOException {
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> answerOneHandshake(listener, "0.9.0"));
+            String address = "127.0.0.1:" + listener.getLocalPort();
+
+            Map<String, String> errors =
+                    errorsOf(Map.of("topic", "events", "sierra.addresses", address));
+
+            assertThat(errors.get("sierra.addresses"))
+                    .endsWith(
+                            "the server runs SierraDB 0.9.0, which is too old: upgrade the server"
+                                    + " to 0.10.0 or later");
+        }
+    }
+
+    private static void answerOneHandshake(ServerSocket listener, String version) {
+        String replies = "%1\r\n+num_partitions\r\n:1\r\n+sierradb_version:" + version + "\r\n";
+        try (Socket socket = listener.accept()) {
+            socket.getOutputStream().write(replies.getBytes(UTF_8));
+            socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

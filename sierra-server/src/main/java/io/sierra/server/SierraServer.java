@@ -3,26 +3,25 @@ package io.sierra.server;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.server.access.Access;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.commands.Commands;
-import io.sierra.server.config.internal.SettingValues;
+import io.sierra.groups.GroupManager;
+import io.sierra.server.access.AccessControl;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.commands.CommandRegistry;
+import io.sierra.server.config.ConfigGetValues;
 import io.sierra.server.connection.ClientListener;
+import io.sierra.server.connection.ClientListenerStatus;
 import io.sierra.server.connection.FrontEndOptions;
-import io.sierra.server.connection.FrontEndStatus;
-import io.sierra.server.connection.IoModel;
-import io.sierra.server.connection.TlsEntrance;
-import io.sierra.server.groups.Groups;
-import io.sierra.server.info.InfoReport;
+import io.sierra.server.connection.NettyTransport;
+import io.sierra.server.connection.TlsEndpoint;
+import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.server.internal.StateBudget;
-import io.sierra.server.retention.Retention;
+import io.sierra.server.retention.RetentionManager;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandTable;
-import io.sierra.server.streams.StreamGroups;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StateMemoryBudget;
+import io.sierra.server.streamgroups.StreamGroupManager;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -30,18 +29,21 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A running server: the front end that serves a node's data to RESP clients. */
+/**
+ * A running SierraDB server, which serves the events of a {@link Node} to clients over the Redis
+ * protocol (RESP). It owns the client listener, the consumer groups and the retention tasks.
+ */
 public final class SierraServer implements AutoCloseable {
     private final ClientListener listener;
-    private final Groups groups;
-    private final StreamGroups streamGroups;
-    private final Retention retention;
+    private final GroupManager groups;
+    private final StreamGroupManager streamGroups;
+    private final RetentionManager retention;
 
     private SierraServer(
             ClientListener listener,
-            Groups groups,
-            StreamGroups streamGroups,
-            Retention retention) {
+            GroupManager groups,
+            StreamGroupManager streamGroups,
+            RetentionManager retention) {
         this.retention = retention;
         this.streamGroups = streamGroups;
         this.listener = listener;
@@ -63,65 +65,53 @@ public final class SierraServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static SierraServer start(Node node, FrontEndOptions options) throws IOException {
-        return start(node, options, AccessOptions.OPEN, /* tls= */ null);
+        return start(
+                node,
+                options,
+                AccessControlOptions.OPEN,
+                /* tls= */ null,
+                RetentionOptions.DEFAULT,
+                ConfigGetValues.NONE,
+                ConsumerClock.SYSTEM);
     }
 
-    /** Starts a server with access control, and with TLS unless {@code tls} is null. */
-    public static SierraServer start(
-            Node node, FrontEndOptions options, AccessOptions access, @Nullable TlsEntrance tls)
-            throws IOException {
-        return start(node, options, access, tls, RetentionOptions.DEFAULT);
-    }
-
-    /** Starts a server with access control and the given retention options. */
-    public static SierraServer start(
-            Node node,
-            FrontEndOptions options,
-            AccessOptions access,
-            @Nullable TlsEntrance tls,
-            RetentionOptions retention)
-            throws IOException {
-        return start(node, options, access, tls, retention, SettingValues.NONE);
-    }
-
-    /** Starts a server whose {@code CONFIG GET} returns {@code settings}. */
-    @Internal
+    /**
+     * Starts a server with all its options.
+     *
+     * @param tls null to accept no TLS connections
+     * @param settings what {@code CONFIG GET} returns
+     * @param clock the time of the consumer groups and the retention tasks
+     */
     public static SierraServer start(
             Node node,
             FrontEndOptions options,
-            AccessOptions access,
-            @Nullable TlsEntrance tls,
+            AccessControlOptions access,
+            @Nullable TlsEndpoint tls,
             RetentionOptions retention,
-            SettingValues settings)
-            throws IOException {
-        return start(node, options, access, tls, retention, settings, ConsumerClock.SYSTEM);
-    }
-
-    /** Starts a server whose consumer groups and retention tasks follow {@code clock}. */
-    @Internal
-    public static SierraServer start(
-            Node node,
-            FrontEndOptions options,
-            AccessOptions access,
-            @Nullable TlsEntrance tls,
-            RetentionOptions retention,
-            SettingValues settings,
+            ConfigGetValues settings,
             ConsumerClock clock)
             throws IOException {
         CommandTable table = CommandTable.load();
-        StateBudget stateBudget = new StateBudget(options.memoryBytes());
-        ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops(), stateBudget);
+        StateMemoryBudget stateBudget = new StateMemoryBudget(options.buffers().memoryBytes());
+        ServerMetrics metrics =
+                new ServerMetrics(table.names(), options.listener().eventLoops(), stateBudget);
         AtomicInteger port = new AtomicInteger();
         ServerFacts facts =
-                ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
-        InfoReport info = new InfoReport(facts, metrics, node);
-        Groups groups =
-                new Groups(
-                        node, Duration.ofMillis(options.memberTimeoutMillis()), stateBudget, clock);
+                ServerFacts.ofStart(
+                        port::get,
+                        options.listener().maxConnections(),
+                        NettyTransport.best().name());
+        InfoReplyBuilder info = new InfoReplyBuilder(facts, metrics, node);
+        GroupManager groups =
+                new GroupManager(
+                        node,
+                        Duration.ofMillis(options.groups().memberTimeoutMillis()),
+                        stateBudget,
+                        clock);
 
         groups.start();
-        Commands commands =
-                new Commands(
+        CommandRegistry commands =
+                new CommandRegistry(
                         table,
                         options,
                         node::keyRule,
@@ -135,7 +125,12 @@ public final class SierraServer implements AutoCloseable {
                 ClientListener.start(
                         node,
                         options,
-                        Access.open(node, access, table, stateBudget),
+                        AccessControl.open(
+                                node,
+                                access,
+                                options.requests().readsLocally(),
+                                table,
+                                stateBudget),
                         metrics,
                         commands,
                         tls);
@@ -157,16 +152,15 @@ public final class SierraServer implements AutoCloseable {
     }
 
     /** Returns the manager of the {@code XREADGROUP} consumer groups. */
-    public StreamGroups streamGroups() {
+    public StreamGroupManager streamGroups() {
         return streamGroups;
     }
 
-    @Internal
-    public Retention retention() {
+    public RetentionManager retention() {
         return retention;
     }
 
-    public FrontEndStatus status() {
+    public ClientListenerStatus status() {
         return listener.status();
     }
 
@@ -186,14 +180,5 @@ public final class SierraServer implements AutoCloseable {
         retention.close();
         streamGroups.close();
         groups.close();
-    }
-
-    /**
-     * @deprecated Exists for the deprecated {@code start} methods of {@link ClientListener}. Use
-     *     the methods of this class.
-     */
-    @Deprecated
-    public ClientListener listener() {
-        return listener;
     }
 }

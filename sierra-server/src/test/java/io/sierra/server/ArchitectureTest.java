@@ -1,11 +1,14 @@
 package io.sierra.server;
 
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,18 +23,15 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
-import io.sierra.cluster.LocalNode;
-import io.sierra.protocol.internal.FractionalTime;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.server.commands.Commands;
-import io.sierra.server.commands.follow.ClientSubscription;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.StoreOptions;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.internal.HeapPlan;
+import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -58,16 +58,25 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule onlyHeapPlanReadsTheHeapSize =
             noClasses()
-                    .that(DescribedPredicate.not(belongToAnyOf(HeapPlan.class)))
+                    .that(DescribedPredicate.not(belongToAnyOf(HeapBudgetPlan.class)))
                     .should()
                     .callMethod(Runtime.class, "maxMemory");
 
     @ArchTest static final ArchRule protocol = mayOnlyUse("protocol");
 
-    /** The client shares only ids, versions and feed tokens with the server. */
+    /**
+     * The client shares only argument rules, ids, versions, feed tokens and kinds of errors with
+     * the server.
+     */
     @ArchTest
     static final ArchRule client =
-            mayOnlyUse("client", "protocol.id", "protocol.version", "protocol.internal");
+            mayOnlyUse(
+                    "client",
+                    "protocol.argument",
+                    "protocol.id",
+                    "protocol.version",
+                    "protocol.consumer",
+                    "protocol.reply");
 
     /** Storage may use events and append results, but no commands or wire formats. */
     @ArchTest
@@ -79,36 +88,15 @@ final class ArchitectureTest {
                     "protocol.event",
                     "protocol.reply");
 
+    @ArchTest static final ArchRule backup = mayOnlyUse("backup", "storage", "protocol");
+
     @ArchTest static final ArchRule cluster = mayOnlyUse("cluster", "storage", "protocol");
 
-    /**
-     * The package {@code cluster} holds two layers that the released API keeps together: LocalNode,
-     * above the write path, and the types that the write path uses, below it.
-     */
-    @ArchTest
-    static final ArchRule onlyLocalNodeUsesTheWritePath =
-            noClasses()
-                    .that(DescribedPredicate.not(belongToAnyOf(LocalNode.class)))
-                    .and()
-                    .resideOutsideOfPackage("io.sierra.cluster.writers..")
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAPackage("io.sierra.cluster.writers..");
+    @ArchTest static final ArchRule netty = confineLibraryTo("io.netty..", "server");
+    @ArchTest static final ArchRule picocli = confineLibraryTo("picocli..", "server.cli", "tools");
 
     @ArchTest
-    static final ArchRule noClusterClassUsesLocalNode =
-            noClasses()
-                    .that(DescribedPredicate.not(belongToAnyOf(LocalNode.class)))
-                    .and()
-                    .resideInAPackage("io.sierra.cluster..")
-                    .should()
-                    .dependOnClassesThat(belongToAnyOf(LocalNode.class));
-
-    @ArchTest static final ArchRule netty = confineLibraryTo("server", "io.netty..");
-    @ArchTest static final ArchRule picocli = confineLibraryTo("server.cli", "picocli..");
-
-    @ArchTest
-    static final ArchRule jgroups = confineLibraryTo("cluster.transport", "org.jgroups..");
+    static final ArchRule jgroups = confineLibraryTo("org.jgroups..", "cluster.transport");
 
     /** Agrona's buffers and queues need a JVM flag that an embedding application may not set. */
     @ArchTest
@@ -122,7 +110,7 @@ final class ArchitectureTest {
     static final ArchRule onlyTheIoPackageUsesFileChannel =
             noClasses()
                     .that()
-                    .resideInAPackage("io.sierra.storage..")
+                    .resideInAnyPackage("io.sierra.storage..", "io.sierra.backup..")
                     .and()
                     .resideOutsideOfPackages("io.sierra.storage.io..")
                     .should()
@@ -136,13 +124,15 @@ final class ArchitectureTest {
                     .that(
                             DescribedPredicate.not(
                                     belongToAnyOf(
-                                            FrameWalk.class, FrameSearch.class, FrameReader.class)))
+                                            FrameWalk.class,
+                                            ValidFrameFinder.class,
+                                            FrameReader.class)))
                     .should()
                     .callMethod(FrameReader.class, "nextFileOffset")
                     .orShould()
-                    .callMethod(FrameSearch.class, "nextValid", long.class)
+                    .callMethod(ValidFrameFinder.class, "nextValid", long.class)
                     .orShould()
-                    .callMethod(FrameSearch.class, "damageEnd", FrameReader.Verdict.class);
+                    .callMethod(ValidFrameFinder.class, "damageEnd", FrameReader.Verdict.class);
 
     /** The replication logic also runs in a simulator, so it may use no I/O, threads or clock. */
     @ArchTest
@@ -163,37 +153,48 @@ final class ArchitectureTest {
                                             "io.sierra.storage..")
                                     .or(belongToAnyOf(Thread.class, System.class, Random.class)));
 
-    /** Deprecated overloads in {@code server.access} take the deprecated command table. */
+    /**
+     * No package depends on itself through other packages. The entry points for embedding share
+     * their packages with the options that they pass down. The client's public types form one layer
+     * with its internal packages.
+     */
     @ArchTest
     static final ArchRule cycles =
-            slices().matching("io.sierra.(*).(*)..")
+            slices().matching("io.sierra.(**)")
                     .should()
                     .beFreeOfCycles()
                     .ignoreDependency(
-                            resideInAPackage("io.sierra.server.access"),
-                            name("io.sierra.server.command.CommandTable"));
+                            alwaysTrue(),
+                            belongToAnyOf(
+                                    StoreOptions.class, SegmentCodec.class, NodeOptions.class))
+                    .ignoreDependency(
+                            resideInAPackage("io.sierra.client.internal.."),
+                            resideInAPackage("io.sierra.client"));
 
-    /**
-     * Command implementations depend on the dispatcher, never the reverse. The exceptions are
-     * released signatures: the deprecated accessors of Client, and the registry of subscriptions.
-     */
     @ArchTest
-    static void dispatcher_doesNotDependOnCommandImplementations(JavaClasses classes) {
-        DescribedPredicate<JavaClass> implementation =
-                resideInAPackage("io.sierra.server.commands.*..")
-                        .and(DescribedPredicate.not(resideInAPackage("..internal..")));
-        for (JavaClass type : classes.that(resideInAPackage("io.sierra.server.commands"))) {
-            assertThat(type.getDirectDependenciesFromSelf())
-                    .filteredOn(dependency -> implementation.test(dependency.getTargetClass()))
-                    .filteredOn(
-                            dependency -> !DependencyCycleFinder.isFromDeprecatedMethod(dependency))
-                    .allMatch(dependency ->
-                            type.isEquivalentTo(Commands.class)
-                                    && dependency
-                                            .getTargetClass()
-                                            .isEquivalentTo(ClientSubscription.class));
-        }
-    }
+    static final ArchRule onlyTheClientHasInternalPackages =
+            classes()
+                    .that()
+                    .resideInAPackage("..internal..")
+                    .should()
+                    .resideInAPackage("io.sierra.client..");
+
+    @ArchTest
+    static final ArchRule noClassIsDeprecated =
+            noClasses().should().beAnnotatedWith(Deprecated.class);
+
+    @ArchTest
+    static final ArchRule noMemberIsDeprecated =
+            noMembers().should().beAnnotatedWith(Deprecated.class);
+
+    @ArchTest
+    static final ArchRule dispatcherDoesNotDependOnCommandImplementations =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.sierra.server.commands")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("io.sierra.server.commands.*..");
 
     @ArchTest
     static final ArchRule connectionsDoNotDependOnCommands =
@@ -254,13 +255,7 @@ final class ArchitectureTest {
                         .toArray(String[]::new);
         DescribedPredicate<JavaClass> forbidden =
                 resideInAPackage("io.sierra..")
-                        .and(DescribedPredicate.not(resideInAnyPackage(allowed)))
-                        .and(
-                                DescribedPredicate.not(
-                                        belongToAnyOf(
-                                                Internal.class,
-                                                SystemStreamKind.class,
-                                                FractionalTime.class)));
+                        .and(DescribedPredicate.not(resideInAnyPackage(allowed)));
         return noClasses()
                 .that()
                 .resideInAPackage("io.sierra." + part + "..")
@@ -268,11 +263,12 @@ final class ArchitectureTest {
                 .dependOnClassesThat(forbidden);
     }
 
-    private static ArchRule confineLibraryTo(String part, String library) {
-        String home = part.isEmpty() ? "io.sierra.." : "io.sierra." + part + "..";
+    private static ArchRule confineLibraryTo(String library, String... parts) {
+        String[] homes =
+                Arrays.stream(parts).map(part -> "io.sierra." + part + "..").toArray(String[]::new);
         return noClasses()
                 .that()
-                .resideOutsideOfPackage(home)
+                .resideOutsideOfPackages(homes)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(library);

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 
 /**
  * Finds the groups of source files that depend on each other in a cycle, using Tarjan's algorithm
- * for strongly connected components. Ignores the dependencies of deprecated methods.
+ * for strongly connected components.
  */
 final class DependencyCycleFinder {
     private final Map<String, SortedSet<String>> dependencies = new TreeMap<>();
@@ -30,7 +30,7 @@ final class DependencyCycleFinder {
         for (JavaClass type : classes) {
             for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
                 String target = fileOf(dependency.getTargetClass());
-                if (dependencies.containsKey(target) && !isFromDeprecatedMethod(dependency)) {
+                if (dependencies.containsKey(target)) {
                     dependenciesOf(fileOf(type)).add(target);
                 }
             }
@@ -46,14 +46,6 @@ final class DependencyCycleFinder {
             }
         }
         return search.components;
-    }
-
-    /** Returns true if the dependency belongs to a method that is kept only for compatibility. */
-    static boolean isFromDeprecatedMethod(Dependency dependency) {
-        return dependency.getOriginClass().getMethods().stream()
-                .filter(method -> method.isAnnotatedWith(Deprecated.class))
-                .anyMatch(
-                        method -> dependency.getDescription().startsWith(method.getDescription()));
     }
 
     private void visit(String file) {

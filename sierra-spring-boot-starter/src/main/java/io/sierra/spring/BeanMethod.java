@@ -15,7 +15,11 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
-/** A bean's method that is validated to finish its work before a checkpoint changes. */
+/**
+ * Validates and invokes an annotated method of a Spring bean. It rejects methods that would finish
+ * their work asynchronously or outside the checkpoint's transaction, because the checkpoint
+ * advances when the method returns.
+ */
 final class BeanMethod {
     private static final Set<Integer> SUSPENDING_PROPAGATIONS =
             Set.of(

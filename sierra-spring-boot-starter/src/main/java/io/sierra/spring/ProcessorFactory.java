@@ -19,9 +19,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Starts a client {@link Processor} for each annotated handler method. */
 final class ProcessorFactory {
     private final BeanFactory beans;
-    private final TypedBeanFactory typed;
+    private final TypedEventsBeanFactory typed;
     private final Processing settings;
-    private final boolean requiresTables;
 
     /** A running processor. {@code rebuild} is null unless it has an {@link OnRebuild} method. */
     record StartedProcessor(
@@ -39,15 +38,10 @@ final class ProcessorFactory {
         }
     }
 
-    ProcessorFactory(
-            BeanFactory beans,
-            TypedBeanFactory typed,
-            Processing settings,
-            boolean requiresTables) {
+    ProcessorFactory(BeanFactory beans, TypedEventsBeanFactory typed, Processing settings) {
         this.beans = beans;
         this.typed = typed;
         this.settings = settings;
-        this.requiresTables = requiresTables;
     }
 
     StartedProcessor start(HandlerMethod handler) {
@@ -85,7 +79,7 @@ final class ProcessorFactory {
         if (handler.attributes.getBoolean("failOnExpiredEvents")) {
             processor = processor.failOnExpiredEvents();
         }
-        if (requiresTables) {
+        if (settings.requireTables()) {
             processor = processor.requireTables();
         }
         if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {

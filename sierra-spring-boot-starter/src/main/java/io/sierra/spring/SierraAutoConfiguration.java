@@ -27,7 +27,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -121,16 +120,16 @@ public final class SierraAutoConfiguration {
     }
 
     @Bean
-    TypedBeanFactory sierraTypedBeans(ConfigurableListableBeanFactory beans) {
-        return new TypedBeanFactory(beans);
+    TypedEventsBeanFactory sierraTypedBeans(ConfigurableListableBeanFactory beans) {
+        return new TypedEventsBeanFactory(beans);
     }
 
     /** Satisfies every {@code TypedEvents<E>} injection point that has no specific bean. */
-    @Bean(TypedBeanFactory.ANY_EVENTS)
+    @Bean(TypedEventsBeanFactory.ANY_EVENTS)
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
-    <E> TypedEvents<E> sierraEvents(TypedBeanFactory typed, InjectionPoint place) {
+    <E> TypedEvents<E> sierraEvents(TypedEventsBeanFactory typed, InjectionPoint place) {
         return (TypedEvents<E>)
                 typed.open(
                         ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
@@ -142,7 +141,7 @@ public final class SierraAutoConfiguration {
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
     <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(
-            TypedBeanFactory typed, InjectionPoint place) {
+            TypedEventsBeanFactory typed, InjectionPoint place) {
         return (CommandHandler<C, S, E>)
                 typed.handler(((DependencyDescriptor) place).getResolvableType());
     }
@@ -150,19 +149,13 @@ public final class SierraAutoConfiguration {
     @Bean
     Processors sierraProcessors(
             ConfigurableListableBeanFactory beans,
-            TypedBeanFactory typed,
+            TypedEventsBeanFactory typed,
             SierraProperties properties,
             Environment environment) {
         var settings = properties.processors();
-        // Not a component of the public record, which applications may construct and deconstruct.
-        boolean requiresTables =
-                Binder.get(environment)
-                        .bind("sierra.processors.require-tables", Boolean.class)
-                        .orElseGet(() -> false);
+
         return new Processors(
-                beans,
-                new ProcessorFactory(beans, typed, settings, requiresTables),
-                settings.enabled());
+                beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
     }
 
     @Bean

@@ -5,8 +5,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.DeprecatedConfigurationProperty;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -17,57 +15,19 @@ import org.springframework.boot.convert.DurationUnit;
  * @param username User name to authenticate with. Ignored if no password is set.
  * @param password Password of the user. If it is not set, the client does not authenticate.
  * @param sslBundle Name of the SSL bundle to use for TLS connections.
- * @param patience Former name of the timeout property.
+ * @param timeout Timeout of a call, including retries while no node is reachable.
  * @param lazy Whether the application can start while SierraDB is unavailable.
  * @param processors Settings of projections and reactions.
  */
 @ConfigurationProperties("sierra")
 public record SierraProperties(
-        List<String> nodes,
-        String username,
+        @DefaultValue("localhost:9090") List<String> nodes,
+        @DefaultValue("default") String username,
         @Nullable String password,
         @Nullable String sslBundle,
-        Duration patience,
-        boolean lazy,
-        Processing processors) {
-    /** Also binds {@code sierra.timeout}, which takes precedence over {@code sierra.patience}. */
-    @ConstructorBinding
-    SierraProperties(
-            @DefaultValue("localhost:9090") List<String> nodes,
-            @DefaultValue("default") String username,
-            @Nullable String password,
-            @Nullable String sslBundle,
-            @Nullable @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
-            @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration patience,
-            @DefaultValue("true") boolean lazy,
-            @DefaultValue Processing processors) {
-        this(
-                nodes,
-                username,
-                password,
-                sslBundle,
-                timeout == null ? patience : timeout,
-                lazy,
-                processors);
-    }
-
-    /** Returns the timeout of a call, including retries. */
-    public Duration timeout() {
-        return patience;
-    }
-
-    /**
-     * The former name of {@link #timeout}.
-     *
-     * @deprecated use {@link #timeout}
-     */
-    @Deprecated
-    @DeprecatedConfigurationProperty(replacement = "sierra.timeout")
-    @Override
-    public Duration patience() {
-        return patience;
-    }
-
+        @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
+        @DefaultValue("true") boolean lazy,
+        @DefaultValue Processing processors) {
     /**
      * Settings of projections and reactions.
      *
@@ -78,13 +38,16 @@ public record SierraProperties(
      *     that times out is retried with a longer timeout.
      * @param reactionsWithoutDatabase Whether reactions store their checkpoints in SierraDB instead
      *     of a database. If so, the work cannot be shared among instances.
+     * @param requireTables Whether startup fails if a sierra_* table is missing, instead of
+     *     creating the table and handling all events again.
      */
     public record Processing(
             @DefaultValue("true") boolean enabled,
             @DefaultValue("5") int retries,
             @DefaultValue("1s") @DurationUnit(ChronoUnit.SECONDS) Duration retryPause,
             @DefaultValue("30s") @DurationUnit(ChronoUnit.SECONDS) Duration timeLimit,
-            @DefaultValue("false") boolean reactionsWithoutDatabase) {}
+            @DefaultValue("false") boolean reactionsWithoutDatabase,
+            @DefaultValue("false") boolean requireTables) {}
 
     /** Returns the settings as text, without the password. */
     @Override

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * child spans, because a new projection may handle an event years after its request.
  */
 final class TraceLinkingHandler extends DefaultTracingObservationHandler
-        implements TypedBeanFactory.TraceMetadataEnricher {
+        implements TypedEventsBeanFactory.TraceMetadataEnricher {
     private static final String KEY = "traceparent";
     private static final Pattern PARENT =
             Pattern.compile("00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})");

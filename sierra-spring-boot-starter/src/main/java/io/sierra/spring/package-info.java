@@ -1,6 +1,8 @@
 /**
- * The Spring Boot starter. {@link io.sierra.spring.SierraAutoConfiguration} defines the beans, and
- * {@link io.sierra.spring.Processors} runs the annotated methods. See docs/java/spring.md.
+ * The Spring Boot starter for the Java client. {@link SierraAutoConfiguration} defines the beans
+ * for the client, its health indicator and its Actuator endpoint; start there. {@link Processors}
+ * delivers events to the bean methods that are annotated with {@link Projection} or {@link
+ * Reaction}. See docs/java/spring.md.
  */
 @NullMarked
 package io.sierra.spring;

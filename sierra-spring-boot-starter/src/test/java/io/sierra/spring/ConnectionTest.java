@@ -24,19 +24,13 @@ class ConnectionTest extends AbstractStarterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     @ParameterizedTest
-    @CsvSource({
-        "'', 15",
-        "sierra.timeout=2, 2",
-        "sierra.patience=3, 3",
-        "sierra.timeout=2s sierra.patience=3s, 2"
-    })
-    @SuppressWarnings("deprecation")
-    void timeout_isBoundFromNewOrDeprecatedProperty(String properties, long seconds) {
+    @CsvSource({"'', 15", "sierra.timeout=2, 2"})
+    void timeout_isBoundInSeconds(String properties, long seconds) {
         application
-                .withPropertyValues(properties.split(" ", -1))
+                .withPropertyValues(properties)
                 .run(context -> {
                     SierraProperties bound = context.getBean(SierraProperties.class);
-                    assertThat(bound.timeout()).hasSeconds(seconds).isEqualTo(bound.patience());
+                    assertThat(bound.timeout()).hasSeconds(seconds);
                 });
     }
 

@@ -8,9 +8,11 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.BucketAgent;
 import io.sierra.storage.agent.BucketAgents;
+import io.sierra.storage.agent.SyncPolicy;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.Threads;
+import io.sierra.storage.engine.BackgroundExecutors;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,13 +67,14 @@ final class EmbeddedWritePath {
 
     AppendResult append(
             PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
-        EmbeddedAppend.Blocking append = new EmbeddedAppend.Blocking(partitionKey, events, checks);
+        PendingEmbeddedAppend.Blocking append =
+                new PendingEmbeddedAppend.Blocking(partitionKey, events, checks);
         Failure rejection = offer(append);
         return rejection == null ? waiter.join(append) : new AppendResult.Refused(rejection);
     }
 
     CompletableFuture<AppendResult> appendAsync(PartitionKey partitionKey, List<NewEvent> events) {
-        EmbeddedAppend.Async append = new EmbeddedAppend.Async(partitionKey, events);
+        PendingEmbeddedAppend.Async append = new PendingEmbeddedAppend.Async(partitionKey, events);
         Failure rejection = offer(append);
         return rejection == null
                 ? append.future
@@ -79,7 +82,7 @@ final class EmbeddedWritePath {
     }
 
     /** Queues an append, blocking while the mailbox is full. Returns null if it was accepted. */
-    private @Nullable Failure offer(EmbeddedAppend append) {
+    private @Nullable Failure offer(PendingEmbeddedAppend append) {
         BucketAgents started = agents();
         Failure rejection = started == null ? new Failure.ShuttingDown() : started.offer(append);
         boolean isInterrupted = false;

@@ -2,77 +2,34 @@ package io.sierra.storage;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketFiles;
-import io.sierra.storage.bucket.BucketRecovery;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.DamageListener;
-import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.FeatureGate;
-import io.sierra.storage.bucket.PartitionRemoval;
-import io.sierra.storage.bucket.Quorum;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.bucket.internal.BucketSwap;
-import io.sierra.storage.bucket.internal.CreatedBuckets;
-import io.sierra.storage.bucket.internal.EventClock;
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
-import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.healing.internal.StoreHealer;
-import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.index.WritePace;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.HealingStatus;
-import io.sierra.storage.internal.ReadCacheBudget;
-import io.sierra.storage.internal.SnapshotStreamNaming;
-import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.FileDevice;
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.io.MappingCache;
-import io.sierra.storage.read.BucketReader;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.meta.DataDirectory;
+import io.sierra.storage.meta.DirectoryRole;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StoreReader;
-import io.sierra.storage.read.Watermark;
-import io.sierra.storage.read.internal.StreamTrimOperation;
-import io.sierra.storage.segment.Salts;
-import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.read.SnapshotFinder;
+import io.sierra.storage.read.StreamErasure;
+import io.sierra.storage.read.StreamTrimOperation;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.function.BooleanSupplier;
-import java.util.random.RandomGenerator;
-import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,474 +54,59 @@ import org.jspecify.annotations.Nullable;
  * segments. If that exceeds {@link StoreOptions#maxRebuildBytesAtOpen}, the affected buckets are
  * {@link Bucket.Loading} in the background. Until they finish, appends to them return {@link
  * Failure.PartitionLoading} and reads throw a {@link PartitionLoadingException}.
- *
- * <p>Code that runs its own bucket threads, such as a server, uses {@link #bucket} instead. It must
- * not call {@link #append}, {@link #erase} or {@link #eraseWhatIsDue}, which start writer threads.
  */
 public final class EventStore implements AutoCloseable {
-    /** The replication term of all log entries that a standalone store writes. */
-    public static final long ALONE_TERM = 1;
-
-    private final Device device;
+    private final StoreEngine engine;
     private final Partitioning partitioning;
-    private final MappingCache mappings;
-    private final BackgroundExecutors background;
-    private final InstantSource clock;
-    private final long eraseDelayMillis;
-    private final List<Bucket> buckets = new ArrayList<>();
-    private final ReadCacheBudget readCacheBudget = new ReadCacheBudget();
-    private final StoreReader reader;
+    private final EventReader reader;
     private final EmbeddedWritePath writers;
-    private final StoreCompression compression;
-    private final BulkWriteGate bulkWrites;
-    private final StoreHealer healer = new StoreHealer(buckets);
 
-    private final Object closing = new Object();
-
-    /** A private lock, because an application may hold the store's monitor during an append. */
-    private final Object changingFeatures = new Object();
-
-    @Published private volatile FeatureSet format;
-
-    @Published
-    private volatile NewFeature newFeature =
-            (feature, _) -> {
-                addFeature(feature);
-                return null;
-            };
-
-    /** True once any partition has gone offline because of corruption. Never reset. */
-    @Published private volatile boolean anyDamage;
-
-    @Published private volatile DamageListener damageListener = DamageListener.NONE;
-
-    /** The store's format features, and the partition key rule that they imply. */
-    private record FeatureSet(Set<String> features, KeyRule keyRule) {}
-
-    /** Decides whether the store may enable a format feature. */
-    @FunctionalInterface
-    public interface NewFeature {
-        /** Enables the feature, or returns why not. See {@link FeatureGate#allow}. */
-        @Nullable Failure allow(String feature, boolean isNew) throws IOException;
-    }
-
-    private EventStore(
-            Device device,
-            StoreOptions options,
-            SegmentLengths lengths,
-            BackgroundExecutors background,
-            InstantSource clock,
-            long seed,
-            RandomGenerator secrets,
-            Quorum quorum)
-            throws IOException {
-        this.device = device;
-        this.clock = clock;
-        this.eraseDelayMillis = options.eraseDelayMillis();
-        this.partitioning = options.partitioning();
-        MetaFile meta = MetaFile.openOrCreate(device, options);
-        this.format = new FeatureSet(meta.features(), meta.keyRule());
-        boolean isCompressed = meta.features().contains(Features.COMPRESSED);
-        if (isCompressed) {
-            SegmentCodec.ZSTD.requireAvailable();
-        }
-        this.bulkWrites =
-                new BulkWriteGate(device, options.segmentSizeBytes(), this::segmentCount, clock);
-        this.compression = new StoreCompression(buckets, background, bulkWrites);
-        bulkWrites.add(compression);
-        this.mappings = new MappingCache(device, options.maxMappings());
-        this.background = background;
-        this.writers = new EmbeddedWritePath(partitioning, buckets, background, clock);
-        try {
-            recoverBuckets(meta, options, lengths, seed, secrets, quorum);
-            Bucket.load(buckets, options.maxRebuildBytesAtOpen());
-        } catch (IOException | RuntimeException | Error e) {
-            closeQuietly(e);
-            throw e;
-        }
-        this.reader = newReader(quorum != Quorum.ALONE);
-        if (isCompressed) {
-            compression.start();
-        }
+    /** Takes ownership of an engine that has no bucket threads. */
+    EventStore(StoreEngine engine) {
+        this.engine = engine;
+        this.partitioning = engine.partitioning();
+        this.reader = engine.reader();
+        this.writers =
+                new EmbeddedWritePath(
+                        partitioning, engine.buckets(), engine.background(), engine.clock());
     }
 
     /**
      * Opens the store in a directory, or creates one.
      *
-     * @throws IOException if the store is already open, was created with other options, or the disk
-     *     fails
+     * @throws IOException if the store is already open, was created with other options, belongs to
+     *     a cluster node, or the disk fails
      */
     public static EventStore open(Path directory, StoreOptions options) throws IOException {
-        return open(FileDevice.open(directory), options);
-    }
-
-    /**
-     * Settings that the store in a directory was created with; empty if there is no store.
-     *
-     * @throws IOException if the store cannot be read
-     */
-    public static Optional<MetaFile> meta(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return Optional.empty();
+        Device device = DataDirectory.open(directory);
+        try {
+            DirectoryRole.requireMayRunAlone(device);
+        } catch (IOException e) {
+            device.close();
+            throw e;
         }
-        try (Device device = FileDevice.open(directory)) {
-            return device.exists(MetaFile.PATH)
-                    ? Optional.of(MetaFile.read(device))
-                    : Optional.empty();
-        }
-    }
-
-    /**
-     * Number of buckets of the store in a directory; empty if there is no store.
-     *
-     * @throws IOException if the store cannot be read
-     */
-    public static OptionalInt bucketCount(Path directory) throws IOException {
-        return meta(directory).stream().mapToInt(MetaFile::bucketCount).findFirst();
+        return open(device, options);
     }
 
     /** Opens the store on a device. The device is closed with the store, or if opening fails. */
     public static EventStore open(Device device, StoreOptions options) throws IOException {
-        return open(device, options, InstantSource.system());
+        return new EventStore(StoreEngine.open(device, options, InstantSource.system()));
     }
 
-    /** Like {@link #open(Device, StoreOptions)}, with a custom clock. */
-    public static EventStore open(Device device, StoreOptions options, InstantSource clock)
-            throws IOException {
-        return open(device, options, BackgroundExecutors.threads(), clock, Quorum.ALONE);
-    }
-
-    /** Opens the store with custom background executors, which are closed with the store. */
-    static EventStore open(
-            Device device, StoreOptions options, BackgroundExecutors background, Quorum quorum)
-            throws IOException {
-        return open(device, options, background, InstantSource.system(), quorum);
-    }
-
-    private static EventStore open(
-            Device device,
-            StoreOptions options,
-            BackgroundExecutors background,
-            InstantSource clock,
-            Quorum quorum)
-            throws IOException {
-        SecureRandom secrets = Salts.newSource();
-        return open(
-                device,
-                options,
-                SegmentLengths.DEFAULT.within(
-                        options.indexBytes(), options.partitioning().bucketCount()),
-                background,
-                clock,
-                secrets.nextLong(),
-                secrets,
-                quorum);
+    /** Returns the engine beneath this store, for SierraDB's own tools. Do not close it. */
+    public StoreEngine engine() {
+        return engine;
     }
 
     /**
-     * Opens a replicated store, whose bucket threads decide when entries are committed. Afterwards,
-     * releases without replication refuse to open the store.
+     * Returns a stream's default partition key, which a {@link PartitionKeyRule#TAG tag} can share.
      */
-    public static EventStore openReplica(Device device, StoreOptions options) throws IOException {
-        return openReplica(device, options, InstantSource.system());
-    }
-
-    /** Like {@link #openReplica(Device, StoreOptions)}, with a custom clock. */
-    public static EventStore openReplica(Device device, StoreOptions options, InstantSource clock)
-            throws IOException {
-        EventStore store =
-                open(
-                        device,
-                        options,
-                        BackgroundExecutors.threads(),
-                        clock,
-                        /* quorum= */ (_, _) -> 0);
-        try {
-            store.addFeature(Features.REPLICAS);
-            return store;
-        } catch (IOException e) {
-            store.closeQuietly(e);
-            throw e;
-        }
-    }
-
-    /**
-     * Opens a deterministic store for tests, with a custom clock and a seed for generated ids.
-     *
-     * @param background is closed with the store, or if opening fails
-     */
-    static EventStore open(
-            Device device,
-            StoreOptions options,
-            SegmentLengths lengths,
-            BackgroundExecutors background,
-            InstantSource clock,
-            long seed)
-            throws IOException {
-        return open(device, options, lengths, background, clock, seed, Quorum.ALONE);
-    }
-
-    /** Opens a deterministic store for tests, in which {@code quorum} decides what is committed. */
-    static EventStore open(
-            Device device,
-            StoreOptions options,
-            SegmentLengths lengths,
-            BackgroundExecutors background,
-            InstantSource clock,
-            long seed,
-            Quorum quorum)
-            throws IOException {
-        RandomGenerator secrets = new SplittableRandom(seed); // predictable, for tests
-        return open(device, options, lengths, background, clock, seed, secrets, quorum);
-    }
-
-    private static EventStore open(
-            Device device,
-            StoreOptions options,
-            SegmentLengths lengths,
-            BackgroundExecutors background,
-            InstantSource clock,
-            long seed,
-            RandomGenerator secrets,
-            Quorum quorum)
-            throws IOException {
-        try {
-            device.lock();
-            return result(
-                    background,
-                    () ->
-                            new EventStore(
-                                    device,
-                                    options,
-                                    lengths,
-                                    background,
-                                    clock,
-                                    seed,
-                                    secrets,
-                                    quorum));
-        } catch (IOException | RuntimeException | Error e) {
-            try (device) {
-                background.close();
-            }
-            throw e;
-        }
-    }
-
-    private void recoverBuckets(
-            MetaFile meta,
-            StoreOptions options,
-            SegmentLengths lengths,
-            long seed,
-            RandomGenerator secrets,
-            Quorum quorum)
-            throws IOException {
-        BucketFiles files =
-                new BucketFiles(
-                        device,
-                        mappings,
-                        meta.storeId(),
-                        options.segmentSizeBytes(),
-                        lengths,
-                        background.allocation(),
-                        EventClock.of(clock), // shared, to order events across buckets
-                        new StoreFeatureGate(),
-                        secrets,
-                        options.eraseDelayMillis());
-        int count = partitioning.bucketCount();
-        IndexOptions indexOptions =
-                background
-                        .indexes()
-                        .within(options.indexBytes(), count, options.segmentSizeBytes());
-        TombstoneBudget tombstones =
-                new TombstoneBudget(
-                        count, TombstoneBudget.bytesOfHeap(), readCacheBudget::displace);
-        if (device.exists(MissingBucketDevice.DIRECTORY)) {
-            BucketSwap.deleteTree(device, MissingBucketDevice.DIRECTORY);
-        }
-        StoreFiles found = StoreFiles.of(device, meta);
-        List<FutureTask<Bucket>> recoveries = new ArrayList<>();
-        for (int id = 0; id < count; id++) {
-            int bucketId = id;
-            RandomGenerator random =
-                    RandomGeneratorFactory.of("L64X128MixRandom").create(seed + bucketId);
-            recoveries.add(
-                    new FutureTask<>(() ->
-                            BucketRecovery.recover(
-                                    bucketId,
-                                    partitioning,
-                                    files,
-                                    indexOptions,
-                                    options.cacheBytes() / count,
-                                    random,
-                                    quorum,
-                                    new DamageForwarder(),
-                                    tombstones,
-                                    bulkWrites,
-                                    found::isMissing)));
-        }
-        background.runAll(recoveries);
-        addRecovered(recoveries);
-        if (buckets.stream().allMatch(bucket -> bucket.recoveredSegments() > 0)) {
-            new CreatedBuckets(device).recordIfPossible();
-        }
-    }
-
-    /** Adds all recovered buckets, so that they get closed, and then throws the first failure. */
-    private void addRecovered(List<FutureTask<Bucket>> recoveries) throws IOException {
-        Throwable failure = null;
-        for (FutureTask<Bucket> recovery : recoveries) {
-            switch (recovery.state()) {
-                case SUCCESS -> buckets.add(recovery.resultNow());
-                default -> failure = failure == null ? recovery.exceptionNow() : failure;
-            }
-        }
-        if (failure != null) {
-            throw asIOException(failure);
-        }
-    }
-
-    /** Runs file I/O on another thread, so that an interrupt of the caller cannot close files. */
-    private static <T extends @Nullable Object> T result(
-            BackgroundExecutors background, Callable<T> work) throws IOException {
-        FutureTask<T> task = new FutureTask<>(work);
-        background.runAll(List.of(task));
-        if (task.state() == Future.State.SUCCESS) {
-            return task.resultNow();
-        }
-        throw asIOException(task.exceptionNow());
-    }
-
-    private static IOException asIOException(Throwable failure) {
-        return switch (failure) {
-            case IOException e -> e;
-            case RuntimeException e -> throw e;
-            case Error e -> throw e;
-            default -> new IOException(failure);
-        };
-    }
-
-    /** Sets the listener for corruption that is found from now on. */
-    public void onDamage(DamageListener listener) {
-        damageListener = listener;
-    }
-
-    /** Forwards the corruption reports of all buckets to the current listener. */
-    private final class DamageForwarder implements DamageListener {
-        @Override
-        public void onPartitionFailed(int partitionId) {
-            anyDamage = true;
-            damageListener.onPartitionFailed(partitionId);
-        }
-
-        @Override
-        public void onDamagedFrame(int bucketId, long frameLocation) {
-            healer.suspect(bucketId, FrameLocation.segmentNumber(frameLocation));
-            damageListener.onDamagedFrame(bucketId, frameLocation);
-        }
-    }
-
-    private StoreReader newReader(boolean isReplica) {
-        List<Watermark> watermarks = new ArrayList<>();
-        for (int id = 0; id < partitioning.partitionCount(); id++) {
-            watermarks.add(bucketOf(id).watermark(id));
-        }
-        return new StoreReader(
-                partitioning,
-                new StoreReader.BucketReaders() {
-                    @Override
-                    public BucketReader of(int partitionId) throws IOException {
-                        return bucketOf(partitionId).state().reader(partitionId);
-                    }
-
-                    @Override
-                    public <T> T read(int partitionId, MappedPages.Read<T> read)
-                            throws IOException {
-                        return isReplica
-                                ? bucketOf(partitionId).read(read)
-                                : MappedPages.read(read);
-                    }
-                },
-                watermarks,
-                id -> bucketOf(id).damageOf(id),
-                () -> anyDamage,
-                readCacheBudget);
-    }
-
-    /**
-     * Returns the settings that the store was created with.
-     *
-     * @throws IOException if {@code meta.json} cannot be read
-     */
-    public MetaFile meta() throws IOException {
-        return MetaFile.read(device);
-    }
-
-    /** Returns the delay between a tombstone and the compaction that applies it. */
-    public long eraseDelayMillis() {
-        return eraseDelayMillis;
-    }
-
-    /** Returns the format features that a release must support to open this store. */
-    public Set<String> features() {
-        return format.features;
-    }
-
-    /** Persists the store's format features. Call this before writing data that needs them. */
-    public void setFeatures(Set<String> changed) throws IOException {
-        synchronized (changingFeatures) {
-            if (!changed.equals(features())) { // no needless write: the disk may be full
-                meta().with(changed).write(device);
-                format = new FeatureSet(Set.copyOf(changed), Features.keyRule(changed));
-            }
-        }
-    }
-
-    /** Enables a format feature and persists it. */
-    public void addFeature(String feature) throws IOException {
-        synchronized (changingFeatures) {
-            Set<String> more = new TreeSet<>(features());
-            more.add(feature);
-            setFeatures(more);
-        }
-    }
-
-    /** Sets the callback that decides whether a needed format feature may be enabled. */
-    public void onNewFeature(NewFeature decision) {
-        newFeature = decision;
-    }
-
-    private final class StoreFeatureGate implements FeatureGate {
-        @Override
-        public boolean has(String feature) {
-            return features().contains(feature);
-        }
-
-        @Override
-        public @Nullable Failure allow(String feature, boolean isNew) throws IOException {
-            // A cluster node can have a feature before its peers agree to it. Routing checks most
-            // features, but the takeover of a system stream is detected only here.
-            boolean isDecided = has(feature) && !feature.equals(Features.TAKEOVERS);
-            return isDecided ? null : newFeature.allow(feature, isNew);
-        }
-    }
-
-    /** Returns the rule that derives a stream's default partition key. */
-    public KeyRule keyRule() {
-        return format.keyRule;
-    }
-
-    /** Returns a stream's default partition key, which a {@link KeyRule#TAG tag} can share. */
     public PartitionKey partitionKeyOf(StreamId streamId) {
-        return keyRule().keyOf(streamId);
+        return engine.keyRule().keyOf(streamId);
     }
 
     public Partitioning partitioning() {
         return partitioning;
-    }
-
-    /** Returns the data directory's path, for messages. */
-    public String directory() {
-        return device.describe("");
     }
 
     /**
@@ -599,13 +141,13 @@ public final class EventStore implements AutoCloseable {
     private @Nullable Failure validate(PartitionKey partitionKey, List<NewEvent> events) {
         for (NewEvent event : events) {
             requireFields(event);
-            String problem = keyRule().problemWith(event.streamId(), partitionKey);
+            String problem = engine.keyRule().problemWith(event.streamId(), partitionKey);
             if (problem != null) {
                 return new Failure.InvalidArgument(problem);
             }
         }
         int partitionId = partitioning.partitionOf(partitionKey);
-        Bucket.State state = bucketOf(partitionId).state();
+        Bucket.State state = engine.bucketOf(partitionId).state();
         return state instanceof Bucket.Open ? null : state.failureOf(partitionId);
     }
 
@@ -632,32 +174,61 @@ public final class EventStore implements AutoCloseable {
      * Permanently erases the metadata and payload of a stream's events. When this method returns,
      * readers see the events at their positions, but empty and renamed. Compaction removes the
      * bytes after {@link StoreOptions#eraseDelayMillis}, once an append or {@link #eraseWhatIsDue}
-     * has started the bucket threads. The range from 0 to {@link Long#MAX_VALUE} also erases the
-     * stream's snapshots.
+     * has started the bucket threads. Also erases the stream's snapshots.
      *
      * @param firstVersion inclusive
      * @param lastVersion inclusive; events that are appended later are not affected
      * @return number of events in that range
      * @throws IOException if the tombstone could not be stored
+     * @throws IllegalArgumentException if the stream exists only under another partition key, or if
+     *     it is a trimmed stream with snapshots and the range covers only a part of it
      */
     public long erase(StreamId streamId, long firstVersion, long lastVersion) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
-        long events = erase(streamId, key, firstVersion, lastVersion, "erased");
-        StreamId snapshots = SnapshotStreamNaming.erasedWith(streamId, firstVersion, lastVersion);
-        if (snapshots != null) {
-            var _ = erase(snapshots, key, firstVersion, lastVersion, "erased from " + snapshots);
+        long[] ends = reader.watermarks(partitioning);
+        long end = ends[partitioning.partitionOf(key)];
+        requireOnline(partitioning.partitionOf(key));
+        if (reader.streamVersion(streamId, key, end) < 0 && reader.hasStream(streamId, ends)) {
+            throw new IllegalArgumentException(
+                    "stream %s has an explicit partition key: erase it through a server, with EERASE"
+                            .formatted(streamId));
         }
-        return events;
+        StreamErasure erasure = new StreamErasure(streamId, key, firstVersion, lastVersion);
+        StreamId snapshots = erasure.snapshots(reader, end);
+        if (snapshots != null) {
+            eraseSnapshots(erasure, snapshots, ends); // first, so that no crash leaves them
+        }
+        return erase(streamId, key, firstVersion, lastVersion);
     }
 
-    private long erase(
-            StreamId streamId, PartitionKey key, long firstVersion, long lastVersion, String effect)
+    private void eraseSnapshots(StreamErasure erasure, StreamId snapshots, long[] ends)
+            throws IOException {
+        PartitionKey ownKey = partitionKeyOf(snapshots);
+        long ownEnd = ends[partitioning.partitionOf(ownKey)];
+        long end = ends[partitioning.partitionOf(erasure.key())];
+        List<ScanRange> underOwnKey =
+                ownKey.equals(erasure.key())
+                        ? List.of()
+                        : new SnapshotFinder(reader, snapshots, ownKey, ownEnd)
+                                .rangesNamedSnapshot();
+        if (!underOwnKey.isEmpty()
+                || new SnapshotFinder(reader, snapshots, erasure.key(), end).hasReadableEvent()) {
+            erasure.requireSnapshotsDispensable(
+                    reader, end, underOwnKey.isEmpty() ? erasure.key() : ownKey);
+        }
+        for (ScanRange versions : underOwnKey) {
+            var _ = erase(snapshots, ownKey, versions.first(), versions.last());
+        }
+        var _ = erase(snapshots, erasure.key(), 0, Long.MAX_VALUE);
+    }
+
+    private long erase(StreamId streamId, PartitionKey key, long firstVersion, long lastVersion)
             throws IOException {
         int partitionId = partitioning.partitionOf(key);
         requireOnline(partitionId);
         return appendTombstone(
                 () ->
-                        EraseOrder.includingTrimmed(
+                        NewTombstone.includingTrimmed(
                                 reader,
                                 partitionId,
                                 streamId,
@@ -667,7 +238,7 @@ public final class EventStore implements AutoCloseable {
                                 lastVersion,
                                 /* id= */ null,
                                 /* user= */ null),
-                effect);
+                "erased");
     }
 
     /**
@@ -679,12 +250,12 @@ public final class EventStore implements AutoCloseable {
      * @return number of removed events
      * @throws IOException if the tombstone could not be stored
      * @throws IllegalArgumentException if the stream is reserved for the server, or if the version
-     *     is beyond the stream's end and is a Unix time over a minute before the last event
+     *     is beyond the stream's next version
      */
     public long trim(StreamId streamId, long beforeVersion) throws IOException {
         StreamTrimOperation trim = trimOf(streamId);
         int partitionId = partitioning.partitionOf(trim.key());
-        trim.rejectTimestamp(beforeVersion, reader, reader.watermark(partitionId));
+        trim.requireWithinStream(beforeVersion, reader, reader.watermark(partitionId));
         return appendTombstone(
                 () ->
                         trim.before(
@@ -757,7 +328,7 @@ public final class EventStore implements AutoCloseable {
         if (!writers.runMaintenance()) {
             throw new IOException("the store is closed");
         }
-        for (Bucket bucket : buckets) {
+        for (Bucket bucket : engine.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open) && open.failure() != null) {
                 throw new IOException(
                         "bucket %d has failed: %s".formatted(bucket.bucketId(), open.failure()));
@@ -771,17 +342,7 @@ public final class EventStore implements AutoCloseable {
      * @param streamId restricts the status to this stream's tombstones; null for all streams
      */
     public EraseStatus eraseStatus(@Nullable StreamId streamId) {
-        EraseStatus all = EraseStatus.NOTHING;
-        for (Bucket bucket : buckets) {
-            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                all = all.and(open.eraseStatus(streamId));
-            }
-            PartitionRemoval removal = bucket.removal();
-            if (removal != null && removal.isDeleting() && Features.hasOrders(features())) {
-                all = all.and(new EraseStatus(1, 0, clock.millis(), null));
-            }
-        }
-        return all;
+        return engine.eraseStatus(streamId);
     }
 
     /**
@@ -877,26 +438,10 @@ public final class EventStore implements AutoCloseable {
 
     /** Throws if the partition is offline, so that its surviving events do not appear complete. */
     private void requireOnline(int partitionId) throws IOException {
-        String damage = bucketOf(partitionId).damageOf(partitionId);
+        String damage = engine.bucketOf(partitionId).damageOf(partitionId);
         if (damage != null) {
             throw new PartitionFailedException(partitionId, damage, null);
         }
-    }
-
-    /**
-     * Returns the low-level reader, to which the caller passes keys and watermarks. The caller must
-     * check {@link #failureOf}: an offline partition returns only the events before its corruption.
-     */
-    public EventReader reader() {
-        return reader;
-    }
-
-    /**
-     * Sets the size of the cache behind {@link EventReader#cached}, before its first use; 0 turns
-     * the cache off. The other reads of an embedded store do not use the cache.
-     */
-    public void setReadCacheBytes(long bytes) {
-        reader.setCacheBytes(bytes);
     }
 
     /**
@@ -907,225 +452,13 @@ public final class EventStore implements AutoCloseable {
      * @throws IOException if the codec's library cannot be loaded
      */
     public void setSegmentCodec(SegmentCodec codec) throws IOException {
-        setSegmentCodec(codec, () -> true);
-    }
-
-    /**
-     * Like {@link #setSegmentCodec(SegmentCodec)}, for a node of a cluster.
-     *
-     * @param isAgreed whether {@link Features#COMPRESSED} may be used; polled while a segment waits
-     */
-    @Internal
-    public void setSegmentCodec(SegmentCodec codec, BooleanSupplier isAgreed) throws IOException {
-        codec.requireAvailable();
-        if (codec == SegmentCodec.NONE) {
-            compression.setGate(null);
-            return;
-        }
-        compression.setGate(() -> {
-            boolean isOpen = isAgreed.getAsBoolean();
-            if (isOpen) {
-                addFeature(Features.COMPRESSED);
-            }
-            return isOpen;
-        });
-        compression.start();
-    }
-
-    /** Returns the progress of compression, as of the last second or segment. Never blocks. */
-    @Internal
-    public CompressionStatus compressionStatus() {
-        return compression.status();
-    }
-
-    /** Tries to compress one segment on this thread, without pauses; false if none is due. */
-    @Internal
-    public boolean compressNextSegment() throws IOException {
-        return compression.compressNext(WritePace.PROMPT);
-    }
-
-    /** Compresses a segment that is about to move to cold storage, if compression is on. */
-    @Internal
-    public void compressBeforeArchiving(SegmentId segment, BooleanSupplier isCancelled) {
-        compression.compressNow(segment, isCancelled);
-    }
-
-    /** Returns the gate that keeps copies and compactions from filling the disk. */
-    @Internal
-    public BulkWriteGate bulkWrites() {
-        return bulkWrites;
-    }
-
-    private long segmentCount() {
-        long segments = 0;
-        for (Bucket bucket : buckets) {
-            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                segments += open.segments();
-            }
-        }
-        return segments;
-    }
-
-    /** Returns the budget from which a server's deadlines take their heap. */
-    public ReadCacheBudget readCacheBudget() {
-        return readCacheBudget;
-    }
-
-    /** Returns why the partition cannot be served, or null if it can. */
-    public @Nullable Failure failureOf(int partitionId) {
-        return bucketOf(partitionId).state().failureOf(partitionId);
-    }
-
-    /**
-     * Returns a bucket's store, for use by that bucket's thread.
-     *
-     * @throws IllegalStateException if the bucket is not open
-     */
-    public BucketStore bucket(int bucketId) {
-        return buckets.get(bucketId).store();
-    }
-
-    /** Returns all buckets in any state, indexed by id. */
-    public List<Bucket> buckets() {
-        return Collections.unmodifiableList(buckets);
-    }
-
-    /** Returns messages about the truncations and corruption found by a bucket's recovery. */
-    public List<String> recoveryFindings(int bucketId) {
-        return buckets.get(bucketId).findings();
-    }
-
-    /**
-     * Takes a partition offline until repair, after data loss in sealed segments. Thread-safe.
-     *
-     * @throws IOException if the corruption could not be recorded for the next startup
-     */
-    public void reportDamage(int partitionId, String damage) throws IOException {
-        Bucket bucket = bucketOf(partitionId);
-        bucket.store().failPartition(partitionId, damage);
-        DamageNotes notes = bucket.notes();
-        notes.add(partitionId, damage);
-        notes.save();
-    }
-
-    /** Returns the corruption that remains, and what resolves it. Never blocks. */
-    @Internal
-    public HealingStatus healingStatus() {
-        return healer.status();
-    }
-
-    /** Returns the healer, which does nothing until a cluster node starts it. */
-    @Internal
-    public StoreHealer healer() {
-        return healer;
-    }
-
-    /** Returns statistics of the memory-mapped files. */
-    public MappingCache.Counters mappings() {
-        return mappings.counters();
-    }
-
-    /**
-     * Closes an empty store and recreates it with another partition count and segment size.
-     *
-     * @throws IOException also if the store is not empty; it is then closed but unchanged
-     */
-    public void closeWithLayout(int partitionCount, long segmentSizeBytes) throws IOException {
-        writers.close();
-        boolean isEmpty = buckets.stream().allMatch(Bucket::isEmpty);
-        try (device) {
-            closeFiles();
-            if (!isEmpty) {
-                throw new IOException(
-                        directory()
-                                + " already contains events, so its partition count, bucket count"
-                                + " and segment size cannot change");
-            }
-            new CreatedBuckets(device).forget(); // so that startup creates the buckets again
-            BucketSwap.deleteTree(device, "buckets");
-            device.syncDirectory("");
-            MetaFile.create(
-                    device,
-                    new Partitioning(
-                            partitionCount, Math.min(partitioning.bucketCount(), partitionCount)),
-                    segmentSizeBytes);
-        }
-    }
-
-    /** See {@link Bucket#isBlank}. */
-    @Internal
-    public boolean isBlank() {
-        return buckets.stream().allMatch(Bucket::isBlank);
-    }
-
-    /** Changes the files of a store that is closed, but still locked. */
-    @Internal
-    public interface Replacement {
-        void apply() throws IOException;
-    }
-
-    /**
-     * Closes a blank store and replaces its files.
-     *
-     * @throws IOException also if the store is not blank; it is then closed but unchanged
-     */
-    @Internal
-    public void closeAndReplace(Replacement replacement) throws IOException {
-        writers.close();
-        try (device) {
-            closeFiles();
-            if (!isBlank()) {
-                throw new IOException(
-                        directory() + " has log entries or votes, so its files cannot be replaced");
-            }
-            new CreatedBuckets(device).forget();
-            replacement.apply();
-        }
+        engine.setSegmentCodec(codec);
     }
 
     /** Completes accepted appends, syncs and closes the files. Later appends and reads fail. */
     @Override
     public void close() throws IOException {
-        synchronized (closing) {
-            writers.close();
-            result(
-                    background,
-                    () -> {
-                        try (device) {
-                            closeFiles();
-                        }
-                        return null;
-                    });
-        }
-    }
-
-    private void closeFiles() throws IOException {
-        compression.close();
-        buckets.forEach(Bucket::stopLoading); // so that none loads while others close
-        Throwable failure = null;
-        for (Bucket bucket : buckets) {
-            try {
-                bucket.close();
-            } catch (IOException | RuntimeException | Error e) {
-                failure = e; // keep closing: no bucket may run once the lock is released
-            }
-        }
-        background.close();
-        mappings.close();
-        if (failure != null) {
-            throw asIOException(failure);
-        }
-    }
-
-    private void closeQuietly(Throwable cause) {
-        try {
-            close();
-        } catch (IOException e) {
-            cause.addSuppressed(e);
-        }
-    }
-
-    private Bucket bucketOf(int partitionId) {
-        return buckets.get(partitioning.bucketOf(partitionId));
+        writers.close();
+        engine.close();
     }
 }

@@ -17,7 +17,7 @@ final class SpinningResultWaiter {
     private boolean wasQuick;
 
     /** Waits uninterruptibly for the result, preserving the interrupt status. */
-    AppendResult join(EmbeddedAppend.Blocking append) {
+    AppendResult join(PendingEmbeddedAppend.Blocking append) {
         long threadId = Thread.currentThread().threadId();
         if (threadId != lastThreadId) {
             lastThreadId = threadId;

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.storage.internal.HeapPlan;
+import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.segment.FrameEncoder;
 
 /**
@@ -71,37 +71,20 @@ public record StoreOptions(
         }
     }
 
-    /** Creates options with the default {@link #eraseDelayMillis}. */
-    public StoreOptions(
-            Partitioning partitioning,
-            long segmentSizeBytes,
-            long cacheBytes,
-            long indexBytes,
-            int maxMappings,
-            long maxRebuildBytesAtOpen) {
-        this(
-                partitioning,
-                segmentSizeBytes,
-                cacheBytes,
-                indexBytes,
-                maxMappings,
-                maxRebuildBytesAtOpen,
-                DEFAULT_ERASE_DELAY_MILLIS);
-    }
-
     /**
      * Returns the defaults: 32 partitions in 4 buckets, 256 MiB segments, and no background
      * loading. The cache and indexes take a sixth of the heap, but at most 160 MiB.
      */
     public static StoreOptions defaults() {
-        long heapBytes = HeapPlan.CURRENT.heapBytes();
+        long heapBytes = HeapBudgetPlan.CURRENT.heapBytes();
         return new StoreOptions(
                 new Partitioning(32, 4),
                 DEFAULT_SEGMENT_BYTES,
                 Math.min(DEFAULT_CACHE_BYTES, heapBytes / CACHE_DIVISOR),
                 Math.min(DEFAULT_INDEX_BYTES, heapBytes / INDEX_DIVISOR),
                 DEFAULT_MAX_MAPPINGS,
-                Long.MAX_VALUE);
+                Long.MAX_VALUE,
+                DEFAULT_ERASE_DELAY_MILLIS);
     }
 
     /** Returns a copy with other partition and bucket counts. */

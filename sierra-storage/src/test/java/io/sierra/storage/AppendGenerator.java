@@ -12,13 +12,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Generates appends with right and wrong versions, retries, id conflicts and extreme sizes. */
-final class AppendGenerator {
+public final class AppendGenerator {
     private static final int MAX_STREAMS = 12;
     private static final int KEYS = 3;
     private static final int REPEATED_BYTES = 40;
     private static final int MAX_REMEMBERED = 200;
 
-    record Append(PartitionKey key, List<NewEvent> events) {
+    public record Append(PartitionKey key, List<NewEvent> events) {
         @Override
         public String toString() {
             return events.stream()
@@ -46,7 +46,7 @@ final class AppendGenerator {
     private long nextId;
     private long nextPayload;
 
-    AppendGenerator(RandomGenerator random, Partitioning partitioning, StoreModel model) {
+    public AppendGenerator(RandomGenerator random, Partitioning partitioning, StoreModel model) {
         this.random = random;
         this.partitioning = partitioning;
         this.model = model;
@@ -54,17 +54,17 @@ final class AppendGenerator {
     }
 
     /** From now on, also generates appends to snapshot streams. */
-    void addSnapshots() {
+    public void addSnapshots() {
         hasSnapshots = true;
     }
 
     /** From now on, most payloads repeat their unique start, which dictionaries then pick up. */
-    void makeCompressible() {
+    public void makeCompressible() {
         isCompressible = true;
     }
 
     /** Returns a new append to the partition, or a retry of an earlier append to its bucket. */
-    Append next(int partitionId) {
+    public Append next(int partitionId) {
         if (!earlier.isEmpty() && random.nextInt(5) == 0) {
             Append append = earlier.get(random.nextInt(earlier.size()));
             int bucketId = partitioning.bucketOf(partitioning.partitionOf(append.key()));
@@ -81,7 +81,7 @@ final class AppendGenerator {
     }
 
     /** Saves an append for a later retry. */
-    void remember(PartitionKey key, List<NewEvent> events) {
+    public void remember(PartitionKey key, List<NewEvent> events) {
         if (earlier.size() < MAX_REMEMBERED) {
             earlier.add(new Append(key, events));
         } else {
@@ -207,7 +207,7 @@ final class AppendGenerator {
         return keyIn(partitionId, random.nextInt(10) == 0 ? random.nextInt(KEYS) : 0);
     }
 
-    static PartitionKey keyIn(int partitionId, int number) {
+    public static PartitionKey keyIn(int partitionId, int number) {
         return new PartitionKey(number, Long.MIN_VALUE | (long) partitionId << 46);
     }
 }

@@ -119,7 +119,7 @@ final class AppendPrefetchTest {
                     bucket.stage(
                             append.key(),
                             append.events(),
-                            EventStore.ALONE_TERM,
+                            BucketStore.ALONE_TERM,
                             /* nowMillis= */ 1_000);
             if (!(result instanceof AppendResult.Refused(Failure.MailboxFull _))) {
                 return result;

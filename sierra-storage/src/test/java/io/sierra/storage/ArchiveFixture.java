@@ -4,8 +4,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
@@ -16,20 +16,20 @@ import java.time.Instant;
 import java.util.List;
 
 /** A store in memory with two sealed segments, an archive, and clocks that a test advances. */
-final class ArchiveFixture implements AutoCloseable {
+public final class ArchiveFixture implements AutoCloseable {
     /** A text that occurs only in the payloads of one stream, in the first segment. */
-    static final String SECRET = "secret of a person";
+    public static final String SECRET = "secret of a person";
 
     private static final String MOUNT = "/mnt/archive";
     private static final String PERSON = "person";
 
-    final MemoryDevice disk = new MemoryDevice();
-    final List<String> payloads;
-    MemoryDevice archive;
-    DiskFaultInjector archiveFaults;
-    EventStore store;
+    public final MemoryDevice disk = new MemoryDevice();
+    public final List<String> payloads;
+    public MemoryDevice archive;
+    public DiskFaultInjector archiveFaults;
+    public EventStore store;
     Archiver archiver;
-    Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    public Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Duration grace;
     private final Duration after;
@@ -37,7 +37,7 @@ final class ArchiveFixture implements AutoCloseable {
     private long nanos = System.nanoTime();
     private long seed;
 
-    ArchiveFixture(Duration grace) throws IOException {
+    public ArchiveFixture(Duration grace) throws IOException {
         this(grace, /* after= */ Duration.ZERO);
     }
 
@@ -47,7 +47,7 @@ final class ArchiveFixture implements AutoCloseable {
         mountEmptyArchive();
         open();
         store.append(TestEventFactory.event(PERSON, SECRET));
-        while (store.bucket(0).status().segments() < 3) {
+        while (store.engine().bucket(0).status().segments() < 3) {
             store.append(TestEventFactory.event("order", "x".repeat(4_000)));
         }
         background.settle(500);
@@ -69,16 +69,21 @@ final class ArchiveFixture implements AutoCloseable {
         StoreOptions options = TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
         background = new ManuallySteppedExecutors(2);
         store =
-                EventStore.open(
-                        device, options, SegmentLengths.DEFAULT, background, () -> now, ++seed);
+                TestStores.open(
+                        device,
+                        options,
+                        SegmentSizeThresholds.DEFAULT,
+                        background,
+                        () -> now,
+                        ++seed);
         background.settle(500);
         archiver =
                 new Archiver(
-                        store,
+                        store.engine(),
                         device,
                         new ArchiveOptions(MOUNT, after),
                         () -> now,
-                        new ArchiveTiming(grace, () -> nanos));
+                        new ArchiveGracePeriod(grace, () -> nanos));
     }
 
     void restart() throws IOException {
@@ -91,30 +96,30 @@ final class ArchiveFixture implements AutoCloseable {
         nanos += duration.toNanos();
     }
 
-    ArchiveStatus runArchiver() {
+    public ArchiveStatus runArchiver() {
         archiver.moveWhatIsDue();
         return archiver.status();
     }
 
     /** Erases the events with {@link #SECRET}, without a compaction yet. */
-    void erase() throws IOException {
+    public void erase() throws IOException {
         store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
     }
 
-    void compact() throws IOException {
+    public void compact() throws IOException {
         for (int i = 0; i < 3; i++) {
             now = now.plusSeconds(2);
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
             background.settle(/* limit= */ 20);
         }
     }
 
-    boolean isLinked(int segmentNumber) throws IOException {
+    public boolean isLinked(int segmentNumber) throws IOException {
         return disk.linkTarget(TestStore.dataFile(segmentNumber)).isPresent();
     }
 
     /** Paths of the segment files in the archive. */
-    List<String> copies() throws IOException {
+    public List<String> copies() throws IOException {
         return DiskContentSearcher.in(archive, "EVTS").stream().sorted().toList();
     }
 

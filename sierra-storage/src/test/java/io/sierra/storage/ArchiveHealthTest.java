@@ -2,8 +2,8 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.bucket.ColdStorageStallDetector;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that cold storage is reported as failing if it hangs or loses files, but not if slow. */
 final class ArchiveHealthTest {
-    private static final Duration HANG = StallDetector.TIMEOUT;
+    private static final Duration HANG = ColdStorageStallDetector.TIMEOUT;
 
     /** The archive's reported states, sampled during the delayed operations. */
     private final List<String> states = new ArrayList<>();

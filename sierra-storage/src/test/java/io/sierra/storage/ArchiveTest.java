@@ -8,31 +8,19 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.backup.Backup;
-import io.sierra.storage.backup.BackupListener;
-import io.sierra.storage.backup.BackupManifest;
-import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.backup.Restore;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.ReplicatedLogs;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.repair.RepairPlan;
-import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
@@ -42,18 +30,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,81 +45,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that old segments move to cold storage and remain readable. */
 @IntegrationTest
-final class ArchiveTest {
-    private static final String MOUNT = "/mnt/größe";
-    private static final String PERSON = "{客户}-person";
-    private static final String ORDER = "{客户}-order";
-    private static final String SECRET = "secret of a person ";
-    private static final int EVENTS = 80;
-    private static final int SETTLE_LIMIT = 500;
-    private static final Duration AFTER = Duration.ofDays(90);
-    private static final StoreOptions OPTIONS =
-            TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
-
-    private MemoryDevice disk = new MemoryDevice();
-    private MemoryDevice archive = new MemoryDevice();
-    private FaultyDevice device = new FaultyDevice(disk);
-    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
-    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private long seed;
-    private EventStore store;
-    private Archiver archiver;
-    private List<String> payloads;
-
-    /** Fills three segments. Only the first has events of the {@link #PERSON} stream. */
-    @BeforeEach
-    void fill() throws IOException {
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
-        disk.mount(MOUNT, archive);
-        store = open();
-        for (int i = 0; i < EVENTS; i++) {
-            NewEvent event =
-                    i < 3
-                            ? TestEventFactory.event(PERSON, TestEventFactory.id(i), SECRET + i)
-                            : TestEventFactory.event(ORDER, i + "x".repeat(4_000));
-            assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
-            background.settle(SETTLE_LIMIT);
-        }
-        payloads = TestStore.payloads(store, 0);
-        archiver = newArchiver();
-        now = now.plus(AFTER);
-    }
-
-    @AfterEach
-    void close() {
-        try {
-            store.close();
-        } catch (IOException e) {
-            assertThat(device.faults().isRunning()).as(e.toString()).isFalse();
-        }
-    }
-
-    private EventStore open() throws IOException {
-        device = new FaultyDevice(disk);
-        background = new ManuallySteppedExecutors(2);
-        return EventStore.open(
-                device, OPTIONS, SegmentLengths.DEFAULT, background, () -> now, ++seed);
-    }
-
-    private Archiver newArchiver() throws IOException {
-        return new Archiver(
-                store, device, new ArchiveOptions(MOUNT, AFTER), () -> now, Duration.ZERO);
-    }
-
-    private void start() throws IOException {
-        store = open();
-        background.settle(SETTLE_LIMIT);
-        archiver = newArchiver();
-    }
-
+final class ArchiveTest extends ArchiveTestBase {
     private void restart() throws IOException {
         store.close();
         start();
-    }
-
-    private ArchiveStatus move() {
-        archiver.moveWhatIsDue();
-        return archiver.status();
     }
 
     private List<Long> sequencesNamed(String name) throws IOException {
@@ -177,18 +90,14 @@ final class ArchiveTest {
     private void carryOutErasures() throws IOException {
         for (int i = 0; i < 3; i++) {
             now = now.plusSeconds(2);
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
             background.settle(/* limit= */ 20);
         }
     }
 
-    private List<String> copies() throws IOException {
-        return DiskContentSearcher.in(archive, "EVTS");
-    }
-
     private void assertVerifies(Device files) throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
-        new StoreCheck(StoreFiles.of(files, store.meta()), recorder).verify(1);
+        new StoreCheck(StoreFiles.of(files, store.engine().meta()), recorder).verify(1);
         assertThat(recorder.findings).isEmpty();
     }
 
@@ -280,7 +189,7 @@ final class ArchiveTest {
 
         assertThat(archiver.status().archivedSegments()).isOne();
         CheckFindingRecorder scrub = new CheckFindingRecorder();
-        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
         assertThat(scrub.findings)
                 .singleElement()
                 .satisfies(finding ->
@@ -292,7 +201,7 @@ final class ArchiveTest {
     @Test
     void segmentWithUserAccounts_isNotArchived() throws IOException {
         store.append(TestEventFactory.event("$users", "user anna"));
-        while (store.bucket(0).status().segments() < 5) {
+        while (store.engine().bucket(0).status().segments() < 5) {
             store.append(TestEventFactory.event(ORDER, "x".repeat(4_000)));
         }
         background.settle(SETTLE_LIMIT);
@@ -304,7 +213,7 @@ final class ArchiveTest {
         for (Device mounted : List.of(archive, new MemoryDevice())) {
             disk.mount(MOUNT, mounted);
             CheckFindingRecorder scrub = new CheckFindingRecorder();
-            new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+            new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
             assertThat(scrub.findings).isEmpty();
         }
     }
@@ -561,9 +470,10 @@ final class ArchiveTest {
         restart();
         Set<Thread> waiting = slowDownTheArchive();
         NewEvent repeated = TestEventFactory.event(PERSON, TestEventFactory.id(1), SECRET + 1);
-        store.bucket(0)
+        store.engine()
+                .bucket(0)
                 .hintAppend(store.partitionKeyOf(repeated.streamId()), List.of(repeated, repeated));
-        store.bucket(0).prefetch();
+        store.engine().bucket(0).prefetch();
 
         assertThat(store.append(TestEventFactory.event(PERSON, new ExpectedVersion.Exactly(2))))
                 .isInstanceOf(AppendResult.Appended.class);
@@ -581,19 +491,19 @@ final class ArchiveTest {
     void archivedEntriesForReplicas_areScannedOnABackgroundThread() throws IOException {
         move();
         restart();
-        ReplicatedLogs logs = store.bucket(0).replicatedLogs();
+        ReplicatedLogs logs = store.engine().bucket(0).replicatedLogs();
         disk.mount(MOUNT, null);
-        while (!logs.isAtHand(0, EVENTS)) {
-            logs.search();
+        while (!logs.history().isLocated(0, EVENTS)) {
+            var _ = logs.history().poll();
         }
         assertThat(logs.read(0, EVENTS, 0)).hasSize(1);
         for (int i = 0; i < 20; i++) {
-            assertThat(logs.isAtHand(0, 2)).isFalse();
+            assertThat(logs.history().isLocated(0, 2)).isFalse();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
         Set<Thread> waiting = slowDownTheArchive();
 
-        while (!logs.isAtHand(0, 2)) {
+        while (!logs.history().isLocated(0, 2)) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
 
@@ -609,7 +519,7 @@ final class ArchiveTest {
 
         restart();
         CheckFindingRecorder scrub = new CheckFindingRecorder();
-        StoreFiles files = StoreFiles.of(disk, store.meta());
+        StoreFiles files = StoreFiles.of(disk, store.engine().meta());
         new StoreCheck(files, scrub).scrub();
 
         assertThat(StoreCheck.bytesToScrub(files)).isLessThan(StoreOptions.MIN_SEGMENT_BYTES);
@@ -618,7 +528,8 @@ final class ArchiveTest {
         disk.mount(MOUNT, archive);
         CheckFindingRecorder verify = new CheckFindingRecorder();
         new StoreCheck(files, verify).verify(1);
-        assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
+        assertThat(verify.findings)
+                .anyMatch(finding -> finding.kind() == StoreCheckFinding.Kind.DATA);
         new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
         assertThat(scrub.findings).as("after a read has found corruption").isNotEmpty();
     }
@@ -629,66 +540,17 @@ final class ArchiveTest {
     void scrub_corruptHeaderAfterArchivedSegments_reportsNoLostEvents(int fileOffset)
             throws IOException {
         move();
-        while (store.bucket(0).status().segments() < 4) {
+        while (store.engine().bucket(0).status().segments() < 4) {
             store.append(TestEventFactory.event(ORDER, "x".repeat(4_000)));
         }
         disk.flipBits(TestStore.dataFile(2), fileOffset, 1);
         CheckFindingRecorder scrub = new CheckFindingRecorder();
 
-        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
+        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub).scrub();
 
-        new StoreCheck(StoreFiles.of(disk, store.meta()), scrub)
+        new StoreCheck(StoreFiles.of(disk, store.engine().meta()), scrub)
                 .scrub(/* bucketId= */ 0, /* segmentNumber= */ 2);
 
         assertThat(scrub.findings).isNotEmpty().allMatch(finding -> finding.losses().isEmpty());
-    }
-
-    private BackupManifest backUp(MemoryDevice target) throws IOException {
-        try (BackupTarget backups = BackupTarget.openOrCreate(target, store.meta().storeId())) {
-            return Backup.make(
-                            StoreFiles.of(disk, store.meta()),
-                            backups,
-                            BackupListener.NONE,
-                            () -> now)
-                    .manifest();
-        }
-    }
-
-    @Test
-    void backup_includesArchivedSegments_orFailsIfUnmounted() throws IOException {
-        move();
-        MemoryDevice target = new MemoryDevice();
-        disk.mount(MOUNT, null);
-        assertThatThrownBy(() -> backUp(target)).isInstanceOf(UnreachableException.class);
-        disk.mount(MOUNT, archive);
-
-        BackupManifest manifest = backUp(target);
-
-        store.close();
-        disk = new MemoryDevice();
-        Restore.restore(BackupTarget.open(target), manifest, disk, BackupListener.NONE);
-        start();
-        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
-    }
-
-    @Test
-    void repair_ofAnArchivedSegment_deletesTheCorruptCopy() throws IOException {
-        move();
-        MemoryDevice target = new MemoryDevice();
-        backUp(target);
-        store.close();
-        String damaged = copies().getFirst();
-        archive.flipBits(damaged, 50_000, 1);
-
-        StoreFiles files = StoreFiles.open(disk);
-        RepairPlan plan =
-                RepairPlanner.plan(
-                        files, Optional.of(BackupTarget.open(target)), Optional.empty(), _ -> {});
-        RepairRun.carryOut(files, plan, now, _ -> {});
-        start();
-
-        assertThat(move().archivedSegments()).isEqualTo(2);
-        assertThat(copies()).hasSize(2).doesNotContain(damaged);
-        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 }

@@ -6,12 +6,12 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.OrderFields;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,14 +37,15 @@ final class BackPressureCountsTest {
     @Test
     void trimRejectedByTombstoneBacklog_incrementsTheTombstoneCounter() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
-            NewEvent tombstone = ExpiryOrders.prefix(0, "stream", List.of(), 0, 1);
+            NewEvent tombstone = ExpiryTombstoneFactory.prefix(0, "stream", List.of(), 0, 1);
             for (int i = 0; i < 90_000; i++) {
                 fixture.store
+                        .engine()
                         .bucket(0)
                         .applyAhead(0, i, 0, trimPayload(StreamId.of("stream-" + i)));
             }
 
-            assertThat(fixture.store.append(Erasure.keyOf(0), List.of(tombstone)))
+            assertThat(fixture.store.append(Tombstone.keyOf(0), List.of(tombstone)))
                     .isEqualTo(REJECTED);
             assertCountedOnce(fixture.store, Cause.TOMBSTONES);
         }
@@ -52,13 +53,13 @@ final class BackPressureCountsTest {
 
     private static byte[] trimPayload(StreamId stream) {
         Expiry trim = new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0);
-        Erasure tombstone = new Erasure(0, 0, 0, 0, stream, 0, 0, 0, 0, trim);
-        return OrderFields.write(tombstone, TestStore.key(0), /* user= */ null);
+        Tombstone tombstone = new Tombstone(0, 0, 0, 0, stream, 0, 0, 0, 0, trim);
+        return TombstonePayload.write(tombstone, TestStore.key(0), /* user= */ null);
     }
 
     private static void assertCountedOnce(EventStore store, Cause expected) {
         BackPressureCounts total = new BackPressureCounts();
-        total.add(store.buckets().getFirst().backPressure());
+        total.add(store.engine().buckets().getFirst().backPressure());
         for (Cause cause : Cause.values()) {
             assertThat(total.get(cause)).as("%s", cause).isEqualTo(cause == expected ? 1 : 0);
         }

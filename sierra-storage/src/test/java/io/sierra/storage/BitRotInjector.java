@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * durable-end marker that cannot itself be lost. Recovery could not tell later corruption from a
  * torn write. Each segment is corrupted at most once.
  */
-final class BitRotInjector {
+public final class BitRotInjector {
     private static final int HEADER_BYTES = 104;
 
     /** Upper bound for the padding at the end of a frame, which is never read. */
@@ -38,7 +38,7 @@ final class BitRotInjector {
      * @param concerned partitions that may go offline
      * @param rotten partitions that have lost an entry
      */
-    record InjectedCorruption(
+    public record InjectedCorruption(
             SegmentId segment,
             long fileOffset,
             String what,
@@ -52,14 +52,14 @@ final class BitRotInjector {
         }
     }
 
-    BitRotInjector(RandomGenerator random, int partitionCount, int bucketCount) {
+    public BitRotInjector(RandomGenerator random, int partitionCount, int bucketCount) {
         this.random = random;
         this.partitionCount = partitionCount;
         this.bucketCount = bucketCount;
     }
 
     /** Flips bits at a random offset. Returns null if that offset is unsuitable. */
-    @Nullable InjectedCorruption plant(MemoryDevice disk) throws IOException {
+    public @Nullable InjectedCorruption plant(MemoryDevice disk) throws IOException {
         if (!disk.exists("meta.json")) {
             return null;
         }

@@ -10,7 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.DiskOperationPause;
@@ -60,7 +60,7 @@ final class BucketLoadingTest {
                 written.get(n % 4).add(StoredEvent.digest(TestEventFactory.utf8(payload)));
                 ids.add(result.events().getFirst().id());
             }
-            for (Bucket bucket : first.buckets()) {
+            for (Bucket bucket : first.engine().buckets()) {
                 while (bucket.store().status().index().pendingSeals() > 0) {
                     PollingSupport.pause();
                 }
@@ -81,7 +81,7 @@ final class BucketLoadingTest {
     }
 
     private static boolean isFull(EventStore store) {
-        return store.buckets().stream()
+        return store.engine().buckets().stream()
                 .allMatch(bucket -> bucket.store().status().segments() > SEALED_SEGMENTS);
     }
 
@@ -119,10 +119,10 @@ final class BucketLoadingTest {
     private void start() throws IOException {
         background = new ManuallySteppedExecutors(8);
         running =
-                EventStore.open(
+                TestStores.open(
                         device,
                         AT_ONCE,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         InstantSource.system(),
                         1);
@@ -137,7 +137,7 @@ final class BucketLoadingTest {
     }
 
     private Bucket.State state() {
-        return store().buckets().get(1).state();
+        return store().engine().buckets().get(1).state();
     }
 
     private List<String> payloads(int partitionId) throws IOException {
@@ -153,7 +153,8 @@ final class BucketLoadingTest {
 
     /** Asserts that every operation that depends on sealed segments is rejected as loading. */
     private void assertLoading(int partitionId) {
-        assertThat(store().failureOf(partitionId)).isInstanceOf(Failure.PartitionLoading.class);
+        assertThat(store().engine().failureOf(partitionId))
+                .isInstanceOf(Failure.PartitionLoading.class);
         assertThat(append(store(), partitionId, "refused"))
                 .isEqualTo(new AppendResult.Refused(new Failure.PartitionLoading(1, 0)));
         assertThatThrownBy(() -> payloads(partitionId))
@@ -161,13 +162,14 @@ final class BucketLoadingTest {
                 .hasMessageContaining("bucket 1 are loading")
                 .hasMessageContaining("0 % done");
         var stream = TestStore.event(partitionId, "").streamId();
-        var reader = store().reader();
+        var reader = store().engine().reader();
         assertThatThrownBy(() -> reader.streamVersion(stream, key(partitionId), 100))
                 .isInstanceOf(PartitionLoadingException.class);
         assertThatThrownBy(
                         () -> reader.scanStream(stream, key(partitionId), 0, 9, 9, 100, _ -> true))
                 .isInstanceOf(PartitionLoadingException.class);
-        assertThatThrownBy(() -> store().bucket(1)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> store().engine().bucket(1))
+                .isInstanceOf(IllegalStateException.class);
     }
 
     @Test
@@ -183,7 +185,8 @@ final class BucketLoadingTest {
         finishLoading();
 
         assertThat(state()).isInstanceOf(Bucket.Open.class);
-        assertThat(store().bucket(1).status().index().rebuilds()).isEqualTo(SEALED_SEGMENTS);
+        assertThat(store().engine().bucket(1).status().index().rebuilds())
+                .isEqualTo(SEALED_SEGMENTS);
         for (int id = 0; id < 4; id++) {
             assertServed(id);
         }
@@ -232,11 +235,14 @@ final class BucketLoadingTest {
 
         assertThat(hasStream(loading)).isTrue();
         assertThat(hasStream(unknown)).isFalse();
-        assertThat(store().reader().hasStream(loading, new long[4])).as("not yet then").isFalse();
+        assertThat(store().engine().reader().hasStream(loading, new long[4]))
+                .as("not yet then")
+                .isFalse();
     }
 
     private boolean hasStream(StreamId streamId) throws IOException {
-        return store().reader()
+        return store().engine()
+                .reader()
                 .hasStream(streamId, written.stream().mapToLong(List::size).toArray());
     }
 
@@ -245,7 +251,7 @@ final class BucketLoadingTest {
         start();
 
         for (int id = 0; id < 4; id++) {
-            assertThat(store().reader().watermark(id)).isEqualTo(written.get(id).size());
+            assertThat(store().engine().reader().watermark(id)).isEqualTo(written.get(id).size());
         }
     }
 
@@ -261,7 +267,7 @@ final class BucketLoadingTest {
         assertLoading(3);
         finishLoading();
 
-        assertThat(store().failureOf(1)).isInstanceOf(Failure.PartitionFailed.class);
+        assertThat(store().engine().failureOf(1)).isInstanceOf(Failure.PartitionFailed.class);
         assertThat(append(store(), 1, "refused"))
                 .isInstanceOfSatisfying(
                         AppendResult.Refused.class,
@@ -272,7 +278,7 @@ final class BucketLoadingTest {
         assertThatThrownBy(() -> store().get(new EventId(1, 0), _ -> true))
                 .as("the id may belong to a lost event")
                 .isInstanceOf(PartitionFailedException.class);
-        assertThat(store().recoveryFindings(1))
+        assertThat(store().engine().recoveryFindings(1))
                 .singleElement()
                 .asString()
                 .contains("partitions [1]");
@@ -284,12 +290,12 @@ final class BucketLoadingTest {
     void plannedBytes_coverOnlySegmentsWithoutAnIndex() throws IOException {
         start();
 
-        Bucket.Loading progress = store().buckets().get(1).progress();
+        Bucket.Loading progress = store().engine().buckets().get(1).progress();
         assertThat(progress.plannedBytes())
                 .isBetween(
                         (SEALED_SEGMENTS - 1) * StoreOptions.MIN_SEGMENT_BYTES,
                         (SEALED_SEGMENTS + 1) * StoreOptions.MIN_SEGMENT_BYTES);
-        assertThat(store().buckets().get(0).progress().plannedBytes()).isZero();
+        assertThat(store().engine().buckets().get(0).progress().plannedBytes()).isZero();
         finishLoading();
         assertThat(progress.readBytes()).isEqualTo(progress.plannedBytes());
     }
@@ -297,7 +303,7 @@ final class BucketLoadingTest {
     @Test
     void open_rebuildsSynchronouslyOnlyWithinTheByteLimit() throws IOException {
         start();
-        long planned = store().buckets().get(1).progress().plannedBytes();
+        long planned = store().engine().buckets().get(1).progress().plannedBytes();
         store().close();
         device = new FaultyDevice(disk.copy());
         running = EventStore.open(device, AT_ONCE.withMaxRebuildBytesAtOpen(planned));
@@ -374,7 +380,8 @@ final class BucketLoadingTest {
         finishLoading();
 
         assertThat(state()).isInstanceOf(Bucket.Open.class);
-        assertThat(store().bucket(1).status().index().pendingSeals()).isEqualTo(SEALED_SEGMENTS);
+        assertThat(store().engine().bucket(1).status().index().pendingSeals())
+                .isEqualTo(SEALED_SEGMENTS);
         assertServed(1);
     }
 
@@ -385,7 +392,7 @@ final class BucketLoadingTest {
         finishLoading();
 
         assertThat(state()).isInstanceOf(Bucket.Failed.class);
-        assertThat(store().failureOf(3))
+        assertThat(store().engine().failureOf(3))
                 .isInstanceOfSatisfying(
                         Failure.PartitionFailed.class,
                         failed ->
@@ -407,7 +414,7 @@ final class BucketLoadingTest {
     void onChange_isCalledWhenTheBucketIsOpen() throws IOException {
         start();
         List<Bucket.State> seen = new ArrayList<>();
-        store().buckets().get(1).onChange(() -> seen.add(state()));
+        store().engine().buckets().get(1).onChange(() -> seen.add(state()));
         device.faults().failAt(Operation.OPEN, "00001/segments/0000000001/data.evts");
         finishLoading();
         device.faults().heal();
@@ -438,10 +445,10 @@ final class BucketLoadingTest {
                                     }
                                 });
         running =
-                EventStore.open(
+                TestStores.open(
                         full,
                         AT_ONCE,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         InstantSource.system(),
                         1);
@@ -461,7 +468,7 @@ final class BucketLoadingTest {
     @Test
     void progress_countsNoSegmentTwice() throws IOException {
         start();
-        Bucket.Loading progress = store().buckets().get(1).progress();
+        Bucket.Loading progress = store().engine().buckets().get(1).progress();
         device.faults().failAt(Operation.CREATE, "00001/segments/0000000000/index");
         device.faults().failAt(Operation.CREATE_DIRECTORIES, "00001/segments/0000000000");
         device.faults().failAt(Operation.OPEN, "00001/segments/0000000002/data.evts");

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.FrameScanner.Frame;
-import io.sierra.storage.bucket.internal.CreatedBuckets;
-import io.sierra.storage.check.Damage;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.meta.BucketsCreatedMarker;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TestScale;
@@ -306,9 +306,9 @@ final class BucketRecoveryTest {
         }
     }
 
-    private static List<Damage> damagesOfNewest(TestStore disk) throws IOException {
+    private static List<CorruptRange> damagesOfNewest(TestStore disk) throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
-        return LogEnd.scan(files.scan(files.segments(0).getLast())).damages();
+        return LogEnd.scan(files.walk(files.segments(0).getLast(), _ -> {})).damages();
     }
 
     /** The bad block holds all events, and the only proof that the segment was fully created. */
@@ -583,7 +583,7 @@ final class BucketRecoveryTest {
             disk.disk().delete(TestStore.dataFile(0));
             disk.disk().delete("buckets/00000/segments/0000000000");
 
-            disk.disk().delete(CreatedBuckets.PATH);
+            disk.disk().delete(BucketsCreatedMarker.PATH);
 
             disk.start();
             assertThat(disk.findings()).isEmpty();

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.BulkWriteRule;
-import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.resources.BulkWritePolicy;
+import io.sierra.storage.resources.BulkWritePolicy.Decision;
+import io.sierra.storage.resources.DiskSpaceGate;
+import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -22,12 +22,12 @@ final class BulkWriteTest {
     private static final long BLOCK = 4_096;
 
     private static void leaveAboveFloor(MemoryDevice disk, EventStore store, long bytes) {
-        disk.setUsableBytes(store.bulkWrites().rule().floorBytes() + bytes);
+        disk.setUsableBytes(store.engine().bulkWrites().rule().floorBytes() + bytes);
     }
 
     @Test
     void largeVolume_isNotShortAtEightyPercent_andKeepsOneSegmentForAppends() {
-        BulkWriteRule rule = new BulkWriteRule(100L << 30, 256L << 20);
+        BulkWritePolicy rule = new BulkWritePolicy(100L << 30, 256L << 20);
 
         assertThat(rule.bytesToArchive(20L << 30)).isZero();
         assertThat(rule.bytesToArchive(9L << 30)).isPositive();
@@ -40,7 +40,7 @@ final class BulkWriteTest {
     @Test
     void shortDisk_movesOnlyTheOldestSegments_afterTheGracePeriod() throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
-            BulkWriteGate gate = node.store.bulkWrites();
+            DiskSpaceGate gate = node.store.engine().bulkWrites();
             assertThat(node.runArchiver().dueSegments()).isZero();
 
             leaveAboveFloor(node.disk, node.store, 3 * gate.rule().segmentSizeBytes() - BLOCK);
@@ -61,7 +61,7 @@ final class BulkWriteTest {
     @Test
     void failingColdStorage_isNotWaitedFor() throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
-            BulkWriteGate gate = node.store.bulkWrites();
+            DiskSpaceGate gate = node.store.engine().bulkWrites();
             node.archive.delete(Archiver.MARKER);
             node.runArchiver();
 
@@ -86,11 +86,11 @@ final class BulkWriteTest {
         try (CompressionFixture node = new CompressionFixture(disk)) {
             node.fill();
             leaveAboveFloor(disk, node.store, BLOCK);
-            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
+            assertThat(node.store.engine().bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
 
             assertThat(node.compress().compressedSegments()).isPositive();
-            assertThat(node.store.bucket(0).compressor().isDue(1)).isFalse();
-            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WRITE);
+            assertThat(node.store.engine().bucket(0).compressor().isDue(1)).isFalse();
+            assertThat(node.store.engine().bulkWrites().decide(0)).isEqualTo(Decision.WRITE);
         }
     }
 
@@ -100,9 +100,11 @@ final class BulkWriteTest {
         try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
             archiveAll(node);
             node.store.erase(StreamId.of("order"), 0, Long.MAX_VALUE);
-            node.store.bucket(0).endSegmentSoon(2);
+            node.store.engine().bucket(0).endSegmentSoon(2);
             leaveAboveFloor(
-                    node.disk, node.store, 2 * node.store.bulkWrites().rule().segmentSizeBytes());
+                    node.disk,
+                    node.store,
+                    2 * node.store.engine().bulkWrites().rule().segmentSizeBytes());
 
             node.compact();
             assertThat(DiskContentSearcher.in(node.archive, "x".repeat(100))).hasSize(2);
@@ -147,23 +149,11 @@ final class BulkWriteTest {
             leaveAboveFloor(node.disk, node.store, BLOCK);
 
             assertThat(node.runArchiver().dueSegments()).isZero();
-            assertThat(node.store.bulkWrites().admitCopy(1, 1, /* isUrgent= */ false)).isFalse();
+            assertThat(node.store.engine().bulkWrites().admitCopy(1, 1, /* isUrgent= */ false))
+                    .isFalse();
 
             node.compact();
             assertThat(node.runArchiver().dueSegments()).isPositive();
-        }
-    }
-
-    @Test
-    void copy_waitsForTheClusterToAllowCompression() throws IOException {
-        MemoryDevice disk = new MemoryDevice();
-        try (CompressionFixture node = new CompressionFixture(disk)) {
-            node.fill();
-            node.store.setSegmentCodec(SegmentCodec.ZSTD, /* isAgreed= */ () -> false);
-            leaveAboveFloor(disk, node.store, BLOCK);
-
-            assertThat(node.compress().compressedSegments()).isZero();
-            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
         }
     }
 

@@ -3,14 +3,15 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.storage.check.CheckListener;
-import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.check.StoreCheckListener;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.stats.StatsReader;
 import io.sierra.testing.IntegrationTest;
@@ -219,7 +220,7 @@ final class CatalogueExpiryTest {
             fixture.settle();
 
             fixture.compareAll();
-            int segments = fixture.store.bucket(0).status().segments();
+            int segments = fixture.store.engine().bucket(0).status().segments();
             long bytes = 0;
             for (String path : fixture.files(ExpiryFixture.BUCKET)) {
                 if (path.endsWith("spare.evts")
@@ -270,7 +271,7 @@ final class CatalogueExpiryTest {
 
             assertThat(CheckFindingRecorder.ofVerify(fixture.disk).findings)
                     .isNotEmpty()
-                    .allMatch(finding -> finding.kind() == Finding.Kind.INDEX);
+                    .allMatch(finding -> finding.kind() == StoreCheckFinding.Kind.INDEX);
         }
     }
 
@@ -278,7 +279,7 @@ final class CatalogueExpiryTest {
     void verify_removedEventsWithoutATombstone_areReportedAsCorrupt() throws IOException {
         try (ExpiryFixture trimmed = withEvents(25)) {
             MemoryDevice twin = new MemoryDevice();
-            write(twin, MetaFile.PATH, read(trimmed.disk, MetaFile.PATH));
+            write(twin, StoreMetadata.PATH, read(trimmed.disk, StoreMetadata.PATH));
             for (String path : trimmed.files(ExpiryFixture.BUCKET)) {
                 twin.createDirectories(path.substring(0, path.lastIndexOf('/')));
                 write(twin, path, read(trimmed.disk, path));
@@ -332,16 +333,16 @@ final class CatalogueExpiryTest {
         for (int reads = 1; reads < 12; reads += 2) {
             try (ExpiryFixture fixture = withTombstones(reads)) {
                 int[] left = {reads};
-                List<Finding> findings = new ArrayList<>();
-                CheckListener listener =
-                        new CheckListener() {
+                List<StoreCheckFinding> findings = new ArrayList<>();
+                StoreCheckListener listener =
+                        new StoreCheckListener() {
                             @Override
                             public void read(long lengthBytes) {
                                 if (--left[0] == 0) fixture.settle();
                             }
 
                             @Override
-                            public void found(Finding finding) {
+                            public void found(StoreCheckFinding finding) {
                                 findings.add(finding);
                             }
 

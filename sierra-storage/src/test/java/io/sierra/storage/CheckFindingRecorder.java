@@ -1,8 +1,10 @@
 package io.sierra.storage;
 
-import io.sierra.storage.check.CheckListener;
-import io.sierra.storage.check.Finding;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.check.StoreCheckListener;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -10,9 +12,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Collects the findings and notes of a {@link StoreCheck}. */
-public final class CheckFindingRecorder implements CheckListener {
-    public final ConcurrentLinkedQueue<Finding> findings = new ConcurrentLinkedQueue<>();
-    final ConcurrentLinkedQueue<String> notes = new ConcurrentLinkedQueue<>();
+public final class CheckFindingRecorder implements StoreCheckListener {
+    public final ConcurrentLinkedQueue<StoreCheckFinding> findings = new ConcurrentLinkedQueue<>();
+    public final ConcurrentLinkedQueue<String> notes = new ConcurrentLinkedQueue<>();
     final AtomicLong readBytes = new AtomicLong();
 
     public static CheckFindingRecorder ofVerify(Device device) throws IOException {
@@ -21,14 +23,21 @@ public final class CheckFindingRecorder implements CheckListener {
         return recorder;
     }
 
+    /** Asserts that {@code verify} finds no corrupt data, and closes the device. */
+    public static void assertVerifies(Device device) throws IOException {
+        try (device) {
+            assertThat(ofVerify(device).findings).isEmpty();
+        }
+    }
+
     /** Runs {@code verify} with so little heap that an index can hold only one event. */
-    static CheckFindingRecorder ofVerifyWithoutHeap(Device device) throws IOException {
+    public static CheckFindingRecorder ofVerifyWithoutHeap(Device device) throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.open(device), recorder).verify(1, 0);
         return recorder;
     }
 
-    static CheckFindingRecorder ofScrub(Device device) throws IOException {
+    public static CheckFindingRecorder ofScrub(Device device) throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.open(device), recorder).scrub();
         return recorder;
@@ -40,7 +49,7 @@ public final class CheckFindingRecorder implements CheckListener {
     }
 
     @Override
-    public void found(Finding finding) {
+    public void found(StoreCheckFinding finding) {
         findings.add(finding);
     }
 

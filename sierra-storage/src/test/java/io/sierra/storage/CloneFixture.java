@@ -6,12 +6,13 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketReopening;
-import io.sierra.storage.bucket.Quorum;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.BucketReopener;
+import io.sierra.storage.bucket.CommitRule;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,19 +34,21 @@ public final class CloneFixture implements AutoCloseable {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     /** Opens a store. As in the server, an existing store keeps its own bucket count. */
-    public CloneFixture(Device device, int bucketCount, long seed, Quorum quorum)
+    public CloneFixture(Device device, int bucketCount, long seed, CommitRule quorum)
             throws IOException {
         int buckets =
-                device.exists(MetaFile.PATH) ? MetaFile.read(device).bucketCount() : bucketCount;
+                device.exists(StoreMetadata.PATH)
+                        ? StoreMetadata.read(device).bucketCount()
+                        : bucketCount;
         this.device = device;
         this.store =
-                EventStore.open(
+                TestStores.open(
                         device,
                         TestOptions.smallSegments(PARTITIONS, buckets)
                                 .withEraseDelayMillis(0)
                                 .withCacheBytes(0)
                                 .withIndexBytes(1 << 20),
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         () -> now,
                         seed,
@@ -62,7 +65,7 @@ public final class CloneFixture implements AutoCloseable {
             assertThat(store.append(TestEventFactory.event(PERSON, SECRET)))
                     .isInstanceOf(AppendResult.Appended.class);
             appendToEachPartition("x".repeat(payloadBytes));
-            for (Bucket bucket : store.buckets()) {
+            for (Bucket bucket : store.engine().buckets()) {
                 bucket.store().endSegmentSoon(bucket.store().segments() - 1);
             }
             maintain();
@@ -86,8 +89,8 @@ public final class CloneFixture implements AutoCloseable {
     public void maintain() throws IOException {
         for (int i = 0; i < 4; i++) {
             now = now.plus(Duration.ofDays(1));
-            for (Bucket bucket : store.buckets()) {
-                BucketReopening reopening = bucket.reopening();
+            for (Bucket bucket : store.engine().buckets()) {
+                BucketReopener reopening = bucket.reopening();
                 if (reopening != null) {
                     var _ = reopening.advance();
                 }
@@ -101,11 +104,11 @@ public final class CloneFixture implements AutoCloseable {
     public void archiveTo(String directory) throws IOException {
         device.outside(directory).create(Archiver.MARKER).close();
         new Archiver(
-                        store,
+                        store.engine(),
                         device,
                         new ArchiveOptions(directory, Duration.ZERO),
                         () -> now,
-                        new ArchiveTiming(Duration.ZERO, System::nanoTime))
+                        new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
                 .moveWhatIsDue();
     }
 

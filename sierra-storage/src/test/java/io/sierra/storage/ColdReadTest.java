@@ -6,13 +6,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.read.EventFieldCopier;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.EventViews;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +65,7 @@ final class ColdReadTest {
             pageBytes = 1024 * valueOf(lines, "KernelPageSize:");
         }
         try (EventStore filled = InlineWriteExecutors.open(FileDevice.open(directory), OPTIONS)) {
-            BucketStore bucket = filled.bucket(0);
+            BucketStore bucket = filled.engine().bucket(0);
             for (int i = 0; i < STREAMS * EVENTS; i++) {
                 var event =
                         TestEventFactory.event(
@@ -77,7 +76,7 @@ final class ColdReadTest {
                                 bucket.stage(
                                         event.streamId().defaultPartitionKey(),
                                         List.of(event),
-                                        EventStore.ALONE_TERM,
+                                        BucketStore.ALONE_TERM,
                                         0))
                         .isInstanceOf(AppendResult.Appended.class);
             }
@@ -87,15 +86,14 @@ final class ColdReadTest {
             bucket.endBatch();
         }
         ManuallySteppedExecutors indexing = new ManuallySteppedExecutors(/* fanOut= */ 4);
-        try (EventStore _ =
-                EventStore.open(FileDevice.open(directory), OPTIONS, indexing, Quorum.ALONE)) {
+        try (EventStore _ = TestStores.open(FileDevice.open(directory), OPTIONS, indexing)) {
             assertThat(indexing.settle(1_000)).isTrue();
         }
     }
 
     @BeforeEach
     void openWithColdPageCache() throws Exception {
-        store = EventStore.open(FileDevice.open(directory), OPTIONS, background, Quorum.ALONE);
+        store = TestStores.open(FileDevice.open(directory), OPTIONS, background);
         // The first operations load classes and map the segment.
         load(0);
         get(0);
@@ -154,7 +152,7 @@ final class ColdReadTest {
                 0,
                 ScanRange.ascending(0, Long.MAX_VALUE),
                 100,
-                new SelectiveVisitor() {
+                new FilteringEventVisitor() {
                     @Override
                     public IndexQuery query() {
                         return IndexQuery.of(List.of(), List.of(TestEventFactory.utf8(prefix)))
@@ -169,7 +167,7 @@ final class ColdReadTest {
 
                     @Override
                     public boolean onEvent(EventView event) {
-                        return !EventViews.streamIdOf(event).toString().startsWith(prefix)
+                        return !EventFieldCopier.streamIdOf(event).toString().startsWith(prefix)
                                 || versions.add(event.streamVersion());
                     }
                 });
@@ -185,7 +183,9 @@ final class ColdReadTest {
     }
 
     private void get(int id) throws IOException {
-        store.reader().get(TestEventFactory.id(id), event -> versions.add(event.streamVersion()));
+        store.engine()
+                .reader()
+                .get(TestEventFactory.id(id), event -> versions.add(event.streamVersion()));
     }
 
     private static long pagesReadSince(long bytesBefore) throws IOException {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.bucket.CompressionStatus;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
@@ -18,23 +18,24 @@ import java.util.random.RandomGenerator;
 
 /** A one-partition store with the zstd codec, whose background work runs only on request. */
 public final class CompressionFixture implements AutoCloseable {
-    static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
-    static final StreamId PERSON = StreamId.of("person");
-    static final String SECRET = "Erika Mustermann, Heidestrasse 17";
-    static final String FIRST = TestStore.dataFile(0);
+    public static final StoreOptions OPTIONS =
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
+    public static final StreamId PERSON = StreamId.of("person");
+    public static final String SECRET = "Erika Mustermann, Heidestrasse 17";
+    public static final String FIRST = TestStore.dataFile(0);
 
-    final Device device;
-    final EventStore store;
+    public final Device device;
+    public final EventStore store;
     private final ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
-    CompressionFixture(Device device) throws IOException {
+    public CompressionFixture(Device device) throws IOException {
         this.device = device;
         this.store =
-                EventStore.open(
+                TestStores.open(
                         device,
                         OPTIONS,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         () -> now,
                         /* seed= */ device.list("").size());
@@ -51,7 +52,7 @@ public final class CompressionFixture implements AutoCloseable {
     }
 
     /** Fills most of a segment with orders and with pairs of events that contain the secret. */
-    void fill() throws IOException {
+    public void fill() throws IOException {
         RandomGenerator random = new SplittableRandom(1);
         for (int i = 0; i < 300; i++) {
             boolean isPersonal = i % 6 < 2;
@@ -63,48 +64,50 @@ public final class CompressionFixture implements AutoCloseable {
         seal();
     }
 
-    void append(String stream, String payload) {
+    public void append(String stream, String payload) {
         assertThat(store.append(TestEventFactory.event(stream, payload)))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
     /** Seals the open segment and one more, which makes the former due for compression. */
-    void seal() throws IOException {
+    public void seal() throws IOException {
         for (int i = 0; i < 2; i++) {
             append("last", "of its segment");
-            store.bucket(0).endSegmentSoon(store.bucket(0).status().segments() - 1);
+            store.engine()
+                    .bucket(0)
+                    .endSegmentSoon(store.engine().bucket(0).status().segments() - 1);
             maintain();
         }
     }
 
     /** Lets time pass, and runs all background work but compression. */
-    void maintain() throws IOException {
+    public void maintain() throws IOException {
         for (int i = 0; i < 4; i++) {
             now = now.plusSeconds(3_600);
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
             var _ = background.settle(100);
         }
     }
 
-    CompressionStatus compress() throws IOException {
-        for (int steps = 0; store.compressNextSegment(); steps++) {
+    public CompressionStatus compress() throws IOException {
+        for (int steps = 0; store.engine().compressNextSegment(); steps++) {
             assertThat(steps).isLessThan(20);
         }
-        return store.compressionStatus();
+        return store.engine().compressionStatus();
     }
 
-    List<String> payloads() throws IOException {
+    public List<String> payloads() throws IOException {
         return TestStore.payloads(store, 0);
     }
 
-    static boolean isCompressed(Device device, int segment) throws IOException {
+    public static boolean isCompressed(Device device, int segment) throws IOException {
         try (DeviceFile file = device.openForReading(TestStore.dataFile(segment))) {
             return file.compression() != null;
         }
     }
 
     /** Returns the physical bytes of the first segment. */
-    static byte[] storedBytes(Device device) throws IOException {
+    public static byte[] storedBytes(Device device) throws IOException {
         try (DeviceFile file = device.openForReading(FIRST)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.stored().size());
             file.stored().read(bytes, 0);
@@ -112,7 +115,8 @@ public final class CompressionFixture implements AutoCloseable {
         }
     }
 
-    static void overwrite(Device device, long physicalOffset, byte... bytes) throws IOException {
+    public static void overwrite(Device device, long physicalOffset, byte... bytes)
+            throws IOException {
         try (DeviceFile file = device.open(FIRST)) {
             file.write(ByteBuffer.wrap(bytes), physicalOffset);
         }

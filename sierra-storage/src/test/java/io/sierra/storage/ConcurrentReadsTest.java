@@ -38,7 +38,8 @@ final class ConcurrentReadsTest {
                     0,
                     Long.MAX_VALUE,
                     1,
-                    Long.MAX_VALUE);
+                    Long.MAX_VALUE,
+                    StoreOptions.defaults().eraseDelayMillis());
 
     private volatile boolean writing = true;
 
@@ -68,7 +69,7 @@ final class ConcurrentReadsTest {
                             }));
                 }
                 try {
-                    write(store.bucket(0), random(seed));
+                    write(store.engine().bucket(0), random(seed));
                 } finally {
                     writing = false;
                 }
@@ -76,8 +77,8 @@ final class ConcurrentReadsTest {
             for (Future<?> thread : threads) {
                 thread.get();
             }
-            assertThat(store.bucket(0).status().segments()).isGreaterThan(5);
-            assertThat(store.reader().watermark(0)).isEqualTo(EVENTS);
+            assertThat(store.engine().bucket(0).status().segments()).isGreaterThan(5);
+            assertThat(store.engine().reader().watermark(0)).isEqualTo(EVENTS);
         }
     }
 
@@ -130,13 +131,13 @@ final class ConcurrentReadsTest {
         do {
             last = !writing;
             int partitionId = random.nextInt(PARTITIONS);
-            long watermark = store.reader().watermark(partitionId);
+            long watermark = store.engine().reader().watermark(partitionId);
             assertThat(watermark).isGreaterThanOrEqualTo(seen[partitionId]);
             seen[partitionId] = watermark;
             switch (random.nextInt(3)) {
-                case 0 -> scanPartition(store.reader(), partitionId, watermark, random);
-                case 1 -> scanStream(store.reader(), partitionId, watermark, random);
-                default -> get(store.reader(), partitionId, watermark, random);
+                case 0 -> scanPartition(store.engine().reader(), partitionId, watermark, random);
+                case 1 -> scanStream(store.engine().reader(), partitionId, watermark, random);
+                default -> get(store.engine().reader(), partitionId, watermark, random);
             }
         } while (!last);
     }

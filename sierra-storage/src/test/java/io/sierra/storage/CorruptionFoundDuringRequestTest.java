@@ -11,8 +11,8 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.FrameScanner.Frame;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -129,6 +129,7 @@ final class CorruptionFoundDuringRequestTest {
     void streamScan_failsInsteadOfEndingEarly() {
         assertThatThrownBy(() ->
                         disk.store()
+                                .engine()
                                 .reader()
                                 .scanStream(
                                         StreamId.of(STREAM), key(0), 0, 99, 99, 99_999, _ -> true))
@@ -147,6 +148,7 @@ final class CorruptionFoundDuringRequestTest {
         for (int scan = 0; scan < 2; scan++) { // the second scan starts on an offline partition
             assertThatThrownBy(() ->
                             disk.store()
+                                    .engine()
                                     .reader()
                                     .scanPartition(0, 19_000, 19_999, 9, 99_999, _ -> true))
                     .hasMessageContainingAll("partition 0 is offline", "data.evts");
@@ -156,7 +158,10 @@ final class CorruptionFoundDuringRequestTest {
     @Test
     void streamVersion_failsInsteadOfReturningAnOlderVersion() {
         assertThatThrownBy(() ->
-                        disk.store().reader().streamVersion(StreamId.of(STREAM), key(0), 99_999))
+                        disk.store()
+                                .engine()
+                                .reader()
+                                .streamVersion(StreamId.of(STREAM), key(0), 99_999))
                 .hasMessageContainingAll("partition 0 is offline", "data.evts");
     }
 }

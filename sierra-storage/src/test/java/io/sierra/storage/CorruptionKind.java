@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Ways to corrupt a closed store of four segments, mostly in segment 1 or in the open segment. */
-enum CorruptionKind {
+public enum CorruptionKind {
     BODY,
     HEADER_OF_A_FRAME,
     TWO_PLACES,
@@ -35,7 +35,7 @@ enum CorruptionKind {
     OPEN_CUT_OFF,
     OPEN_CUT_BEHIND_AN_ENTRY;
 
-    void applyTo(TestStore store) throws IOException {
+    public void applyTo(TestStore store) throws IOException {
         int open = store.bucket().status().segments() - 1;
         switch (this) {
             case BODY -> store.flip(1, store.entry(1, 2).end() - 20);

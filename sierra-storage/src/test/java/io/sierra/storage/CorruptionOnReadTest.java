@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.FrameScanner.Frame;
-import io.sierra.storage.bucket.DamageListener;
+import io.sierra.storage.bucket.CorruptionListener;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.segment.CorruptSegmentException;
 import java.io.IOException;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests what is reported when a read hits a corrupt entry while the indexes are intact. */
-final class CorruptionOnReadTest implements DamageListener {
+final class CorruptionOnReadTest implements CorruptionListener {
     private final List<String> told = new CopyOnWriteArrayList<>();
     private TestStore disk;
 
@@ -26,7 +26,12 @@ final class CorruptionOnReadTest implements DamageListener {
 
     @Override
     public void onDamagedFrame(int bucketId, long frameLocation) {
-        told.add(bucketId + ": " + FrameLocation.describe(frameLocation));
+        told.add(
+                bucketId
+                        + ": "
+                        + FrameLocation.segmentNumber(frameLocation)
+                        + "@"
+                        + FrameLocation.fileOffset(frameLocation));
     }
 
     @BeforeEach
@@ -47,7 +52,7 @@ final class CorruptionOnReadTest implements DamageListener {
 
     private Frame damageEntry(int segmentNumber, int n) throws IOException {
         Frame entry = disk.entry(segmentNumber, n);
-        disk.store().onDamage(this);
+        disk.store().engine().onDamage(this);
         disk.flip(segmentNumber, entry.end() - 9);
         return entry;
     }
@@ -75,8 +80,8 @@ final class CorruptionOnReadTest implements DamageListener {
 
     @Test
     void partitionGoingOffline_isReportedToTheListener() throws IOException {
-        disk.store().onDamage(this);
-        disk.store().reportDamage(1, "lost");
+        disk.store().engine().onDamage(this);
+        disk.store().engine().reportDamage(1, "lost");
         assertThat(told).containsExactly("partition 1");
     }
 }

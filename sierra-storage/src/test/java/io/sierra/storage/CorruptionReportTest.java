@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link EventStore#reportDamage}, by which the scrub takes a partition offline. */
+/** Tests {@code StoreEngine.reportDamage}, by which the scrub takes a partition offline. */
 final class CorruptionReportTest {
     private TestStore disk;
 
@@ -27,7 +27,7 @@ final class CorruptionReportTest {
 
     @Test
     void reportDamage_takesEffectImmediatelyAndSurvivesPowerLoss() throws IOException {
-        disk.store().reportDamage(0, "lost in the dark");
+        disk.store().engine().reportDamage(0, "lost in the dark");
         assertOnlyPartitionZeroIsOutOfService();
 
         disk.losePower();
@@ -41,12 +41,12 @@ final class CorruptionReportTest {
     void reportDamage_throwsIfItCannotBePersisted() throws IOException {
         disk.shutDown();
         disk.startWithFault(Operation.CREATE, "damage");
-        assertThatThrownBy(() -> disk.store().reportDamage(0, "lost"))
+        assertThatThrownBy(() -> disk.store().engine().reportDamage(0, "lost"))
                 .isInstanceOf(IOException.class);
         assertOnlyPartitionZeroIsOutOfService();
 
         disk.faults().heal();
-        disk.store().reportDamage(0, "lost");
+        disk.store().engine().reportDamage(0, "lost");
         disk.losePower();
         disk.start();
         assertOnlyPartitionZeroIsOutOfService();

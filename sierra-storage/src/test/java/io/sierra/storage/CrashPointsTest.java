@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
@@ -60,11 +61,14 @@ final class CrashPointsTest {
         RunningStore(Device device, long spareAfterBytes, List<String> acked) throws IOException {
             this.acked = acked;
             this.store =
-                    EventStore.open(
+                    TestStores.open(
                             device,
                             OPTIONS,
-                            new SegmentLengths(
-                                    spareAfterBytes, SEAL_AT_CLOSE_BYTES, Integer.MAX_VALUE),
+                            new SegmentSizeThresholds(
+                                    spareAfterBytes,
+                                    SEAL_AT_CLOSE_BYTES,
+                                    Integer.MAX_VALUE,
+                                    /* maxParts= */ 1),
                             background,
                             InstantSource.system(),
                             acked.size());
@@ -153,7 +157,7 @@ final class CrashPointsTest {
                 NO_SPARE,
                 running -> {
                     running.append("a");
-                    running.store.bucket(0).noteDurableEnd();
+                    running.store.engine().bucket(0).noteDurableEnd();
                     running.append("b");
                     running.store.close();
                 });
@@ -181,9 +185,10 @@ final class CrashPointsTest {
                 running -> {
                     running.append("a");
                     running.store
+                            .engine()
                             .bucket(0)
-                            .stage(key(0), List.of(event(0, "b")), EventStore.ALONE_TERM, 0);
-                    running.store.bucket(0).write();
+                            .stage(key(0), List.of(event(0, "b")), BucketStore.ALONE_TERM, 0);
+                    running.store.engine().bucket(0).write();
                     running.store.close();
                 });
     }
@@ -198,9 +203,15 @@ final class CrashPointsTest {
         }
         running.settle();
         long torn = new FrameScanner(disk).of(lastSegment(disk)).getLast().end();
-        running.store.bucket(0).stage(key(0), List.of(event(0, "torn")), EventStore.ALONE_TERM, 0);
-        running.store.bucket(0).stage(key(1), List.of(event(1, "old")), EventStore.ALONE_TERM, 0);
-        running.store.bucket(0).write();
+        running.store
+                .engine()
+                .bucket(0)
+                .stage(key(0), List.of(event(0, "torn")), BucketStore.ALONE_TERM, 0);
+        running.store
+                .engine()
+                .bucket(0)
+                .stage(key(1), List.of(event(1, "old")), BucketStore.ALONE_TERM, 0);
+        running.store.engine().bucket(0).write();
         MemoryDevice killed = disk.copy();
         killed.flipBits(lastSegment(disk).dataFile(), torn + 20, 1);
         killed.delete("buckets/00000/segments/0000000002/stream.sidx");
@@ -376,15 +387,15 @@ final class CrashPointsTest {
         next.settle();
         next.append("next");
         assertThat(next.payloads()).contains("next").hasSize(payloads.size() + 2);
-        assertThat(next.store.bucket(0).status().index().pendingSeals()).isZero();
+        assertThat(next.store.engine().bucket(0).status().index().pendingSeals()).isZero();
         next.store.close();
 
         RunningStore again = new RunningStore(disk, spareAfterBytes, acked);
         assertThat(again.payloads()).hasSize(payloads.size() + 2);
         StreamId stream = StreamId.of("stream-0");
-        assertThat(again.store.reader().streamVersion(stream, key(0), Long.MAX_VALUE))
+        assertThat(again.store.engine().reader().streamVersion(stream, key(0), Long.MAX_VALUE))
                 .isEqualTo(payloads.size() + 1);
-        assertThat(again.store.bucket(0).status().index().rebuilds()).isZero();
+        assertThat(again.store.engine().bucket(0).status().index().rebuilds()).isZero();
         again.store.close();
     }
 }

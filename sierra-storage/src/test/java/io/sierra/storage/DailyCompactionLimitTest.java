@@ -50,13 +50,13 @@ final class DailyCompactionLimitTest {
     }
 
     private static void roll(ExpiryFixture fixture) throws IOException {
-        BucketStore bucket = fixture.store.bucket(0);
+        BucketStore bucket = fixture.store.engine().bucket(0);
         bucket.endSegmentSoon(openSegment(fixture));
         bucket.runMaintenance();
         fixture.settle();
     }
 
     private static int openSegment(ExpiryFixture fixture) {
-        return fixture.store.bucket(0).status().segments() - 1;
+        return fixture.store.engine().bucket(0).status().segments() - 1;
     }
 }

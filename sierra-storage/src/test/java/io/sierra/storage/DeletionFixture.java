@@ -8,12 +8,12 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,40 +24,45 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A one-partition store with a manual clock, for tests that trim, erase and compact. */
-final class DeletionFixture implements AutoCloseable {
-    static final String KEPT = "order-1";
-    static final String TRIMMED = "größe-客户";
-    static final String ENDED = "cart-1";
-    static final String SNAPSHOTS = ENDED + "~";
-    static final String RULED = "telemetry-1";
+public final class DeletionFixture implements AutoCloseable {
+    public static final String KEPT = "order-1";
+    public static final String TRIMMED = "größe-客户";
+    public static final String ENDED = "cart-1";
+    public static final String SNAPSHOTS = ENDED + "~";
+    public static final String RULED = "telemetry-1";
     static final List<String> STREAMS = List.of(KEPT, TRIMMED, ENDED, SNAPSHOTS, RULED);
-    static final PartitionKey KEY = TestStore.key(0);
+    public static final PartitionKey KEY = TestStore.key(0);
 
     private static final long HOUR = 3_600_000;
     private static final int SETTLE_LIMIT = 500;
 
-    static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
+    public static final StoreOptions OPTIONS =
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
 
     /** Gives each opened store different event ids. */
     private static final AtomicLong SEEDS = new AtomicLong();
 
-    final EventStore store;
+    public final EventStore store;
     private final ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private long hours;
 
-    DeletionFixture(Device device) throws IOException {
+    public DeletionFixture(Device device) throws IOException {
         this.store =
-                EventStore.open(
+                TestStores.open(
                         device,
                         OPTIONS,
-                        new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 20),
+                        new SegmentSizeThresholds(
+                                Long.MAX_VALUE,
+                                Long.MAX_VALUE,
+                                /* maxEvents= */ 20,
+                                /* maxParts= */ 1),
                         background,
                         () -> Instant.now().plusMillis(hours * HOUR),
                         /* seed= */ SEEDS.incrementAndGet());
     }
 
     /** Appends one event per round to every stream, some of them in a transaction. */
-    void fill(int rounds) throws IOException {
+    public void fill(int rounds) throws IOException {
         for (int round = 0; round < rounds; round++) {
             append(TRIMMED);
             append(RULED);
@@ -67,7 +72,7 @@ final class DeletionFixture implements AutoCloseable {
     }
 
     /** Appends a transaction with one event for each of the streams. */
-    void append(String... streams) throws IOException {
+    public void append(String... streams) throws IOException {
         var _ = background.settle(SETTLE_LIMIT);
         append(
                 KEY,
@@ -82,20 +87,29 @@ final class DeletionFixture implements AutoCloseable {
         }
     }
 
-    void trim(String stream, long before) throws IOException {
+    public void trim(String stream, long before) throws IOException {
         give(
-                ExpiryOrders.trim(
-                        store.reader(), 0, StreamId.of(stream), KEY, end(), before, null, null));
+                ExpiryTombstoneFactory.trim(
+                        store.engine().reader(),
+                        0,
+                        StreamId.of(stream),
+                        KEY,
+                        end(),
+                        before,
+                        null,
+                        null));
     }
 
-    void trimAll(String stream) throws IOException {
-        give(ExpiryOrders.trimAll(store.reader(), 0, StreamId.of(stream), KEY, end(), null, null));
+    public void trimAll(String stream) throws IOException {
+        give(
+                ExpiryTombstoneFactory.trimAll(
+                        store.engine().reader(), 0, StreamId.of(stream), KEY, end(), null, null));
     }
 
-    void erase(String stream, long version) throws IOException {
+    public void erase(String stream, long version) throws IOException {
         give(
-                EraseOrder.of(
-                        store.reader(),
+                NewTombstone.of(
+                        store.engine().reader(),
                         0,
                         StreamId.of(stream),
                         KEY,
@@ -107,11 +121,11 @@ final class DeletionFixture implements AutoCloseable {
     }
 
     /** Erases an event with the tombstone of 0.5.0, which does not record the requested range. */
-    void eraseAsBefore(String stream, long version) throws IOException {
-        EraseOrder order =
+    public void eraseAsBefore(String stream, long version) throws IOException {
+        NewTombstone order =
                 Objects.requireNonNull(
-                        EraseOrder.of(
-                                store.reader(),
+                        NewTombstone.of(
+                                store.engine().reader(),
                                 0,
                                 StreamId.of(stream),
                                 KEY,
@@ -120,21 +134,21 @@ final class DeletionFixture implements AutoCloseable {
                                 version,
                                 null,
                                 null));
-        Erasure erasure =
-                Objects.requireNonNull(Erasure.parse(0, 0, 0, 0, order.event().payload()));
+        Tombstone erasure =
+                Objects.requireNonNull(Tombstone.parse(0, 0, 0, 0, order.event().payload()));
         append(
-                Erasure.keyOf(0),
+                Tombstone.keyOf(0),
                 List.of(
                         NewEvent.of(
-                                Erasure.STREAM.toString(),
-                                Erasure.EVENT_NAME,
-                                OrderFields.write(erasure, KEY, null))));
+                                Tombstone.STREAM.toString(),
+                                Tombstone.EVENT_NAME,
+                                TombstonePayload.write(erasure, KEY, null))));
     }
 
-    void erase(String stream, long first, long last) throws IOException {
+    public void erase(String stream, long first, long last) throws IOException {
         give(
-                EraseOrder.includingTrimmed(
-                        store.reader(),
+                NewTombstone.includingTrimmed(
+                        store.engine().reader(),
                         0,
                         StreamId.of(stream),
                         KEY,
@@ -145,45 +159,48 @@ final class DeletionFixture implements AutoCloseable {
                         null));
     }
 
-    private void give(@Nullable EraseOrder order) throws IOException {
-        append(Erasure.keyOf(0), List.of(Objects.requireNonNull(order).event()));
+    private void give(@Nullable NewTombstone order) throws IOException {
+        append(Tombstone.keyOf(0), List.of(Objects.requireNonNull(order).event()));
     }
 
     /** Expires all current events of the streams with the prefix. */
-    void expire(String prefix) throws IOException {
-        append(Erasure.keyOf(0), List.of(ExpiryOrders.prefix(0, prefix, List.of(), 0, end())));
+    public void expire(String prefix) throws IOException {
+        append(
+                Tombstone.keyOf(0),
+                List.of(ExpiryTombstoneFactory.prefix(0, prefix, List.of(), 0, end())));
     }
 
     /** Makes all tombstones due, and compacts as far as the disk allows. */
-    void runDueCompaction() throws IOException {
+    public void runDueCompaction() throws IOException {
         for (int i = 0; i < 5; i++) {
             hours += 100; // also later than the tombstones of earlier runs
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
             var _ = background.settle(SETTLE_LIMIT);
         }
     }
 
-    void compactAll() throws IOException {
+    public void compactAll() throws IOException {
         runDueCompaction();
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
     }
 
-    long end() {
-        return store.reader().watermark(0);
+    public long end() {
+        return store.engine().reader().watermark(0);
     }
 
     /** Returns the partition's events, excluding tombstones. */
-    List<StoredEvent> events() throws IOException {
+    public List<StoredEvent> events() throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         store.scanPartition(
                 0, 0, Long.MAX_VALUE, Long.MAX_VALUE, event -> events.add(StoredEvent.of(event)));
-        events.removeIf(event -> event.streamId().equals(Erasure.STREAM.toString()));
+        events.removeIf(event -> event.streamId().equals(Tombstone.STREAM.toString()));
         return events;
     }
 
-    List<Long> versions(String stream) throws IOException {
+    public List<Long> versions(String stream) throws IOException {
         List<Long> versions = new ArrayList<>();
-        store.reader()
+        store.engine()
+                .reader()
                 .scanStream(
                         StreamId.of(stream),
                         KEY,
@@ -195,23 +212,27 @@ final class DeletionFixture implements AutoCloseable {
         return versions;
     }
 
-    long head(String stream) throws IOException {
-        return store.reader().streamVersion(StreamId.of(stream), KEY, end());
+    public long head(String stream) throws IOException {
+        return store.engine().reader().streamVersion(StreamId.of(stream), KEY, end());
     }
 
-    long lifeStart(String stream) throws IOException {
-        return store.reader().lifeStart(StreamId.of(stream), KEY);
+    public long generationStart(String stream) throws IOException {
+        return store.engine().reader().generationStart(StreamId.of(stream), KEY, Long.MAX_VALUE);
     }
 
     /** Everything that readers can observe about the streams. */
-    record State(List<StoredEvent> events, List<String> streams) {}
+    public record State(List<StoredEvent> events, List<String> streams) {}
 
-    State state() throws IOException {
+    public State state() throws IOException {
         List<String> streams = new ArrayList<>();
         for (String stream : STREAMS) {
             streams.add(
                     "%s %s, head %d, life from %d"
-                            .formatted(stream, versions(stream), head(stream), lifeStart(stream)));
+                            .formatted(
+                                    stream,
+                                    versions(stream),
+                                    head(stream),
+                                    generationStart(stream)));
         }
         return new State(events(), streams);
     }

@@ -8,9 +8,9 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.BucketsCreatedMarker;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -127,10 +127,10 @@ final class DiskFullTest {
     void replicaOnAFullDisk_canBeOpened() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         StoreOptions options = LARGE_SEGMENTS.withPartitioning(1, 1);
-        EventStore.openReplica(disk, options).close();
+        TestStores.openReplica(disk, options).close();
         disk.setUsableBytes(0);
-        try (EventStore store = EventStore.openReplica(disk, options)) {
-            assertThat(store.buckets()).hasSize(1);
+        try (EventStore store = TestStores.openReplica(disk, options)) {
+            assertThat(store.engine().buckets()).hasSize(1);
         }
     }
 
@@ -155,7 +155,7 @@ final class DiskFullTest {
             TestStore disk, NewEvent event, long usableBytes) throws IOException {
         BucketStore bucket = disk.bucket();
         AppendResult staged =
-                bucket.stage(TestStore.key(0), List.of(event), EventStore.ALONE_TERM, 0);
+                bucket.stage(TestStore.key(0), List.of(event), BucketStore.ALONE_TERM, 0);
         assertThat(staged).isInstanceOf(AppendResult.Appended.class);
         disk.disk().setUsableBytes(usableBytes);
         disk.confirm();
@@ -302,7 +302,7 @@ final class DiskFullTest {
         try (TestStore disk = new TestStore(1)) {
             disk.kill();
             disk.disk().delete(TestStore.dataFile(0));
-            disk.disk().delete(CreatedBuckets.PATH);
+            disk.disk().delete(BucketsCreatedMarker.PATH);
             assertThatThrownBy(() -> disk.startWithUsableBytes(LITTLE))
                     .isInstanceOf(IOException.class)
                     .hasMessageEndingWith(

@@ -14,8 +14,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.agent.BucketAgent;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.concurrent.Threads;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
@@ -169,11 +169,10 @@ final class EmbeddedStoreTest {
     void errorWhileStartingThreads_doesNotCreateASecondWriter() throws IOException {
         List<Thread> threads = new ArrayList<>();
         try (EventStore store =
-                EventStore.open(
+                TestStores.open(
                         FileDevice.open(directory),
                         StoreOptions.defaults(),
-                        overflowingAtFirstStart(threads),
-                        Quorum.ALONE)) {
+                        overflowingAtFirstStart(threads))) {
             assertThatThrownBy(() -> store.append(event("order-1")))
                     .isInstanceOf(StackOverflowError.class);
             int made = threads.size();
@@ -248,8 +247,8 @@ final class EmbeddedStoreTest {
             streams().forEach(stream -> store.append(event(stream)));
         }
         EventStore store = EventStore.open(device, StoreOptions.defaults());
-        BucketStore first = store.bucket(0);
-        first.stage(TestStore.key(0), List.of(event("order-1")), EventStore.ALONE_TERM, 0);
+        BucketStore first = store.engine().bucket(0);
+        first.stage(TestStore.key(0), List.of(event("order-1")), BucketStore.ALONE_TERM, 0);
         device.faults().runBefore(Operation.WRITE, 9, EmbeddedStoreTest::runOutOfMemory);
         assertThatThrownBy(store::close).isInstanceOf(OutOfMemoryError.class);
         for (String stream : streams()) {

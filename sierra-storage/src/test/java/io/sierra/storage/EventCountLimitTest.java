@@ -7,15 +7,15 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.read.CountRefusedException;
-import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventTally;
+import io.sierra.storage.read.CountTooExpensiveException;
+import io.sierra.storage.read.EventCountAccumulator;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
-import io.sierra.storage.read.LongRead;
+import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.read.StubReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 /** Tests that event counts are rejected or abandoned if they would be too expensive. */
 final class EventCountLimitTest {
     /** A fake reader with one stream of the given length, which fails if an event is read. */
-    private record LongStreamReader(long events, boolean hasEndlessList) implements EventReader {
+    private record LongStreamReader(long events, boolean hasEndlessList) implements StubReader {
         @Override
-        public StreamPage listStreams(StreamRange range, int count, long[] watermarks) {
+        public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks) {
             StreamId id = StreamId.of("s");
-            return new StreamPage(
+            return new StreamListPage(
                     List.of(new ListedStream(id, id.defaultPartitionKey(), 0, events - 1, 0)),
                     hasEndlessList ? Optional.of(id) : Optional.empty());
         }
@@ -80,7 +80,7 @@ final class EventCountLimitTest {
         assertThat(reader.countEvents(prefix, EventGrouping.NONE, ends).events())
                 .isEqualTo(reader.events);
         assertThatThrownBy(() -> reader.countEvents(prefix, EventGrouping.NAME, ends))
-                .isInstanceOf(CountRefusedException.class)
+                .isInstanceOf(CountTooExpensiveException.class)
                 .hasMessageContaining("limited to 1000000 events, but they have 1000001");
     }
 
@@ -89,7 +89,7 @@ final class EventCountLimitTest {
         LongStreamReader reader = new LongStreamReader(1, /* hasEndlessList= */ true);
         AtomicInteger pages = new AtomicInteger();
 
-        LongRead.run(
+        ReadCancellation.run(
                 () -> pages.incrementAndGet() >= 3,
                 () ->
                         assertThatThrownBy(() ->
@@ -97,19 +97,19 @@ final class EventCountLimitTest {
                                                 TestEventFactory.utf8("s"),
                                                 EventGrouping.NONE,
                                                 new long[] {1}))
-                                .isInstanceOf(LongRead.AbandonedException.class));
+                                .isInstanceOf(ReadCancellation.AbandonedException.class));
         assertThat(pages).hasValue(3);
     }
 
     @Test
     void counts_withTooManyDistinctEventNames_areRejected() throws IOException {
-        EventTally tally = new EventTally();
+        EventCountAccumulator tally = new EventCountAccumulator();
         for (int i = 0; i < 100_000; i++) tally.addName(TestEventFactory.utf8("name-" + i), 1);
         assertThat(tally.counts().groups()).hasSize(100_000);
 
         tally.addName(TestEventFactory.utf8("another"), 1);
         assertThatThrownBy(tally::counts)
-                .isInstanceOf(CountRefusedException.class)
+                .isInstanceOf(CountTooExpensiveException.class)
                 .hasMessageContaining("more than 100000 distinct names");
     }
 }

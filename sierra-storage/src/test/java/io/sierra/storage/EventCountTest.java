@@ -8,7 +8,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
 import java.io.IOException;
@@ -46,10 +46,10 @@ final class EventCountTest {
     void open() throws IOException {
         background = new ManuallySteppedExecutors(FAN_OUT);
         store =
-                EventStore.open(
+                TestStores.open(
                         disk,
                         OPTIONS,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         InstantSource.system(),
                         1);
@@ -89,8 +89,8 @@ final class EventCountTest {
 
     private EventCounts count(String prefix, EventGrouping by) throws IOException {
         long[] ends = new long[OPTIONS.partitioning().partitionCount()];
-        for (int id = 0; id < ends.length; id++) ends[id] = store.reader().watermark(id);
-        return store.reader().countEvents(TestEventFactory.utf8(prefix), by, ends);
+        for (int id = 0; id < ends.length; id++) ends[id] = store.engine().reader().watermark(id);
+        return store.engine().reader().countEvents(TestEventFactory.utf8(prefix), by, ends);
     }
 
     private void check() throws IOException {

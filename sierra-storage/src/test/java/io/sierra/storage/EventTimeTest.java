@@ -2,11 +2,12 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.OrderedTime;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Instant;
@@ -19,10 +20,10 @@ import org.junit.jupiter.api.Test;
 final class EventTimeTest {
 
     private static EventStore openAt(long millis) throws IOException {
-        return EventStore.open(
+        return TestStores.open(
                 new MemoryDevice(),
                 TestOptions.smallSegments(2, 2),
-                SegmentLengths.DEFAULT,
+                SegmentSizeThresholds.DEFAULT,
                 BackgroundExecutors.threads(),
                 InstantSource.fixed(Instant.ofEpochMilli(millis)),
                 /* seed= */ 1);
@@ -67,7 +68,7 @@ final class EventTimeTest {
         try (EventStore store = openAt(5)) {
             assertThat(append(store, 0, NewEvent.NOW)).isEqualTo(5);
             assertThat(append(store, 1, NewEvent.NOW)).isEqualTo(5);
-            assertThat(append(store, 0, OrderedTime.NOW)).isEqualTo(5);
+            assertThat(append(store, 0, MonotonicTimestamp.NOW)).isEqualTo(5);
 
             assertThat(times(store, 0)).containsExactly(5_000_001L, 5_000_003L);
             assertThat(times(store, 1)).containsExactly(5_000_002L);
@@ -78,8 +79,8 @@ final class EventTimeTest {
     void timesThatStemFromAClient_haveNoFraction() throws IOException {
         try (EventStore store = openAt(5)) {
             append(store, 0, 5);
-            append(store, 0, OrderedTime.at(9));
-            append(store, 0, OrderedTime.NOW);
+            append(store, 0, MonotonicTimestamp.at(9));
+            append(store, 0, MonotonicTimestamp.NOW);
 
             assertThat(times(store, 0)).containsExactly(5_000_000L, 9_000_000L, 9_000_000L);
         }
@@ -89,8 +90,9 @@ final class EventTimeTest {
     void newLeaderWithASlowerClock_continuesAfterTheOldLeadersTime() throws IOException {
         try (EventStore leader = openAt(900);
                 EventStore follower = openAt(5)) {
-            BucketStore replica = follower.bucket(0);
-            leader.bucket(0)
+            BucketStore replica = follower.engine().bucket(0);
+            leader.engine()
+                    .bucket(0)
                     .onAppended(
                             entry -> assertThat(replica.replicatedLogs().append(entry)).isTrue());
             append(leader, 0, NewEvent.NOW);
@@ -99,7 +101,7 @@ final class EventTimeTest {
             replica.forgetAppends(0);
 
             List<NewEvent> events = List.of(TestStore.event(0, ""));
-            assertThat(replica.stage(TestStore.key(0), events, EventStore.ALONE_TERM, 5))
+            assertThat(replica.stage(TestStore.key(0), events, BucketStore.ALONE_TERM, 5))
                     .isInstanceOf(AppendResult.Appended.class);
             commit(replica);
 

@@ -10,12 +10,12 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -162,11 +162,11 @@ final class ExpiryFaultsTest {
         StreamId sensor = StreamId.of(SENSOR);
         PartitionKey key = sensor.defaultPartitionKey();
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
-            EventReader reader = fixture.store.reader();
+            EventReader reader = fixture.store.engine().reader();
             append(fixture, SENSOR, 2);
-            EraseOrder slow =
+            NewTombstone slow =
                     Objects.requireNonNull(
-                            ExpiryOrders.trimAll(
+                            ExpiryTombstoneFactory.trimAll(
                                     reader, 0, sensor, key, reader.watermark(0), null, null));
             append(fixture, SENSOR, 1);
             fixture.trimAll(SENSOR);
@@ -174,7 +174,7 @@ final class ExpiryFaultsTest {
 
             fixture.store.append(slow.partitionKey(), List.of(slow.event()));
 
-            assertThat(reader.lifeStart(sensor, key)).isEqualTo(3);
+            assertThat(reader.generationStart(sensor, key, Long.MAX_VALUE)).isEqualTo(3);
         }
     }
 
@@ -201,10 +201,10 @@ final class ExpiryFaultsTest {
             List<Long> seen = new ArrayList<>();
             EventVisitor visitor = found -> seen.add(found.partitionSequence());
 
-            assertThatThrownBy(
-                            () -> SharedThreads.call(() -> store.scanPartition(0, all, 1, visitor)))
-                    .isInstanceOf(SharedThreads.InArchiveException.class);
-            SharedThreads.call(() -> store.scanStream(sensor, all, 1, visitor));
+            assertThatThrownBy(() ->
+                            ReaderPoolGuard.call(() -> store.scanPartition(0, all, 1, visitor)))
+                    .isInstanceOf(ReaderPoolGuard.InArchiveException.class);
+            ReaderPoolGuard.call(() -> store.scanStream(sensor, all, 1, visitor));
             store.scanPartition(0, all, 1, visitor);
 
             assertThat(seen).containsExactly(11_999L, 11_999L);

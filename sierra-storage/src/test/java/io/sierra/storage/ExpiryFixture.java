@@ -9,18 +9,18 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.check.CheckCounts;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckTotals;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EventCountAccumulator;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.EventTally;
-import io.sierra.storage.read.ExpiryOrders;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -65,10 +65,10 @@ final class ExpiryFixture implements AutoCloseable {
     private EventStore open() throws IOException {
         device = new FaultyDevice(disk);
         background = new ManuallySteppedExecutors(2);
-        return EventStore.open(
+        return TestStores.open(
                 device,
                 TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(DELAY_MILLIS),
-                new SegmentLengths(
+                new SegmentSizeThresholds(
                         Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 5, /* maxParts= */ 2),
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
@@ -142,12 +142,12 @@ final class ExpiryFixture implements AutoCloseable {
     /** Expires a partition's events with a stream prefix, except within its newest events. */
     void expire(String prefix, int partitionId, int newest) {
         settleIndexes();
-        long end = store.reader().watermark(partitionId) - newest;
+        long end = store.engine().reader().watermark(partitionId) - newest;
         assertThat(
                         store.append(
-                                Erasure.keyOf(partitionId),
+                                Tombstone.keyOf(partitionId),
                                 List.of(
-                                        ExpiryOrders.prefix(
+                                        ExpiryTombstoneFactory.prefix(
                                                 partitionId, prefix, List.of(), 0, end))))
                 .isInstanceOf(AppendResult.Appended.class);
         forget(event ->
@@ -164,7 +164,7 @@ final class ExpiryFixture implements AutoCloseable {
     /** Advances the clock and runs the bucket's maintenance. */
     void pass(long millis) throws IOException {
         nowMillis += millis;
-        store.bucket(0).runMaintenance();
+        store.engine().bucket(0).runMaintenance();
     }
 
     void settle() {
@@ -182,16 +182,17 @@ final class ExpiryFixture implements AutoCloseable {
     }
 
     private EventCounts count(String prefix, EventGrouping by) throws IOException {
-        return store.reader()
+        return store.engine()
+                .reader()
                 .countEvents(
                         TestEventFactory.utf8(prefix),
                         by,
-                        store.reader().watermarks(store.partitioning()));
+                        store.engine().reader().watermarks(store.partitioning()));
     }
 
     /** Counts events, excluding system streams. */
     EventCounts count(EventGrouping by) throws IOException {
-        EventTally tally = new EventTally();
+        EventCountAccumulator tally = new EventCountAccumulator();
         tally.add(count("", by));
         tally.subtract(count("$", by));
         return tally.counts();
@@ -200,7 +201,7 @@ final class ExpiryFixture implements AutoCloseable {
     private EventCounts expected(String prefix, EventGrouping by) throws IOException {
         List<LiveEvent> events =
                 kept.stream().filter(event -> event.stream.startsWith(prefix)).toList();
-        EventTally tally = new EventTally();
+        EventCountAccumulator tally = new EventCountAccumulator();
         tally.add(events.stream().map(LiveEvent::stream).distinct().count(), events.size());
         for (LiveEvent event : events) {
             if (by == EventGrouping.NAME) tally.addName(TestEventFactory.utf8(event.name), 1);
@@ -212,14 +213,15 @@ final class ExpiryFixture implements AutoCloseable {
     /** Compares the stream list, which never lags, with the model. */
     void compareList() throws IOException {
         Map<String, Long> listed = new HashMap<>();
-        StreamPage page =
-                store.reader()
+        StreamListPage page =
+                store.engine()
+                        .reader()
                         .listStreams(
-                                StreamRange.ALL,
+                                StreamNameRange.ALL,
                                 1_000,
-                                store.reader().watermarks(store.partitioning()));
+                                store.engine().reader().watermarks(store.partitioning()));
         page.streams().forEach(stream -> listed.put(stream.streamId().toString(), stream.events()));
-        listed.remove(Erasure.STREAM.toString());
+        listed.remove(Tombstone.STREAM.toString());
         assertThat(listed)
                 .isEqualTo(
                         kept.stream()
@@ -241,7 +243,7 @@ final class ExpiryFixture implements AutoCloseable {
         compareTotals();
         assertThat(count(EventGrouping.NAME)).isEqualTo(expected("", EventGrouping.NAME));
         assertThat(count(EventGrouping.DAY)).isEqualTo(expected("", EventGrouping.DAY));
-        CheckCounts counts = verify();
+        StoreCheckTotals counts = verify();
         EventCounts all = count("", EventGrouping.NONE);
         assertThat(counts.events()).isEqualTo(all.events());
         assertThat(counts.streams()).isEqualTo(all.streams());
@@ -249,10 +251,10 @@ final class ExpiryFixture implements AutoCloseable {
     }
 
     /** Asserts that {@code verify} and the scrub find no corruption. */
-    CheckCounts verify() throws IOException {
+    StoreCheckTotals verify() throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
         StoreCheck check = new StoreCheck(StoreFiles.open(disk), recorder);
-        CheckCounts counts = check.verify(1);
+        StoreCheckTotals counts = check.verify(1);
         var _ = check.scrub();
         assertThat(recorder.findings).isEmpty();
         assertThat(recorder.notes).noneMatch(note -> note.contains("lost"));

@@ -8,14 +8,15 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.bucket.EraseNotes;
+import io.sierra.storage.bucket.CompactionCheckpoint;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.RandomTestSeeds;
@@ -51,10 +52,11 @@ final class ExpiryTest {
 
     private EventStore open() throws IOException {
         background = new ManuallySteppedExecutors(2);
-        return EventStore.open(
+        return TestStores.open(
                 disk,
                 TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(HOUR),
-                new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 50),
+                new SegmentSizeThresholds(
+                        Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 50, /* maxParts= */ 1),
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
                 /* seed= */ 1);
@@ -108,7 +110,7 @@ final class ExpiryTest {
         nowMillis += millis;
         for (int i = 0; i < 4; i++) {
             nowMillis += 1_000;
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
             assertThat(background.settle(SETTLE_LIMIT)).isTrue();
         }
     }
@@ -121,7 +123,7 @@ final class ExpiryTest {
 
     private void deleteIndexes() throws IOException {
         for (int segment = 0; disk.exists(new SegmentId(0, segment, 0).dataFile()); segment++) {
-            IndexFiles.forgetEvents(disk, SegmentId.bucketDirectory(0), segment);
+            OfflineIndexFileManager.forgetEvents(disk, SegmentId.bucketDirectory(0), segment);
         }
     }
 
@@ -130,11 +132,11 @@ final class ExpiryTest {
         try (EventStore store = open()) {
             append(store, SENSOR, 400);
             append(store, ORDER, 1);
-            assertThat(store.features()).doesNotContain(Features.EXPIRED);
+            assertThat(store.engine().features()).doesNotContain(FormatFeatures.EXPIRED);
 
             assertThat(store.trim(SENSOR, 398)).isEqualTo(398);
 
-            assertThat(store.features()).contains(Features.EXPIRED);
+            assertThat(store.engine().features()).contains(FormatFeatures.EXPIRED);
             assertThat(versions(store, SENSOR)).containsExactly(398L, 399L);
             assertThat(store.get(id(7), _ -> true)).isFalse();
             assertThat(store.trim(SENSOR, 398)).isZero();
@@ -164,14 +166,26 @@ final class ExpiryTest {
             background.settle(SETTLE_LIMIT);
             assertThat(store.streamVersion(SENSOR)).isEqualTo(57);
             assertThat(
-                            store.reader()
+                            store.engine()
+                                    .reader()
                                     .hasStream(
                                             SENSOR,
-                                            store.reader().watermarks(store.partitioning())))
+                                            store.engine()
+                                                    .reader()
+                                                    .watermarks(store.partitioning())))
                     .isFalse();
-            assertThat(store.reader().lifeStart(SENSOR, SENSOR.defaultPartitionKey()))
+            assertThat(
+                            store.engine()
+                                    .reader()
+                                    .generationStart(
+                                            SENSOR, SENSOR.defaultPartitionKey(), Long.MAX_VALUE))
                     .isEqualTo(58);
-            assertThat(store.reader().lifeStart(ORDER, ORDER.defaultPartitionKey())).isZero();
+            assertThat(
+                            store.engine()
+                                    .reader()
+                                    .generationStart(
+                                            ORDER, ORDER.defaultPartitionKey(), Long.MAX_VALUE))
+                    .isZero();
             assertThat(tryToAppend(store, SENSOR, ExpectedVersion.empty()))
                     .isInstanceOf(AppendResult.Appended.class);
             assertThat(tryToAppend(store, SENSOR, ExpectedVersion.empty()))
@@ -189,13 +203,15 @@ final class ExpiryTest {
             store.append(key, List.of(event(snapshots, 77, ExpectedVersion.any())));
             store.trim(ORDER, 3);
             assertThat(store.get(id(77), _ -> true)).isTrue();
-            assertThat(store.reader().lifeStart(ORDER, key)).isZero();
+            assertThat(store.engine().reader().generationStart(ORDER, key, Long.MAX_VALUE))
+                    .isZero();
 
             assertThat(store.trimAll(ORDER)).isZero();
             store.append(key, List.of(event(snapshots, 78, ExpectedVersion.empty())));
 
             assertThat(store.get(id(77), _ -> true)).isFalse();
-            assertThat(store.reader().lifeStart(ORDER, key)).isEqualTo(3);
+            assertThat(store.engine().reader().generationStart(ORDER, key, Long.MAX_VALUE))
+                    .isEqualTo(3);
             compactAll(store);
             assertThat(DiskContentSearcher.in(disk, "reading 77.")).isEmpty();
             assertThat(store.get(id(78), _ -> true)).isTrue();
@@ -235,7 +251,7 @@ final class ExpiryTest {
             append(store, SENSOR, 2);
             store.trim(SENSOR, tombstones + 1);
         }
-        EraseNotes.forget(disk, 0);
+        CompactionCheckpoint.forget(disk, 0);
         nowMillis += 2 * HOUR;
 
         try (EventStore store = open()) {
@@ -281,11 +297,13 @@ final class ExpiryTest {
                             live.removeIf(e -> e.stream.equals(stream));
                         }
                         case 4 -> {
-                            long end = store.reader().watermark(partitionId) - random.nextInt(9);
+                            long end =
+                                    store.engine().reader().watermark(partitionId)
+                                            - random.nextInt(9);
                             store.append(
-                                    Erasure.keyOf(partitionId),
+                                    Tombstone.keyOf(partitionId),
                                     List.of(
-                                            ExpiryOrders.prefix(
+                                            ExpiryTombstoneFactory.prefix(
                                                     partitionId,
                                                     "t-",
                                                     List.of("t-{1}k*", "t-3"),
@@ -387,7 +405,7 @@ final class ExpiryTest {
                         Long.MAX_VALUE,
                         e ->
                                 e.partitionKeyMostSignificantBits()
-                                                == Erasure.keyOf(id).mostSignificantBits()
+                                                == Tombstone.keyOf(id).mostSignificantBits()
                                         || seen.add(e.partitionSequence()));
                 assertThat(isBackwards ? seen.reversed() : seen).isEqualTo(expected);
             }

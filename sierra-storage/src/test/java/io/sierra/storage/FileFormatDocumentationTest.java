@@ -23,11 +23,11 @@ class FileFormatDocumentationTest {
     @ParameterizedTest
     @CsvSource({
         "file-format.md, Segment header, segment.SegmentHeader",
-        "file-format.md, Frame header, io.internal.FrameLayout",
-        "file-format.md, Events, io.internal.EventLayout",
+        "file-format.md, Frame header, io.FrameLayout",
+        "file-format.md, Events, io.EventLayout",
         "index-format.md, Index header, index.IndexFileHeader",
-        "index-format.md, Event id entries, index.EventEntry",
-        "index-format.md, Partition and stream entries, index.SeriesEntry",
+        "index-format.md, Event id entries, index.EventIdIndexEntryLayout",
+        "index-format.md, Partition and stream entries, index.PositionIndexEntryLayout",
         "index-format.md, Catalog header, catalogue.CatalogueFileHeader"
     })
     void documentedOffsets_matchTheConstantsInTheCode(String page, String heading, String className)

@@ -8,7 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.SegmentTimes;
+import io.sierra.storage.read.SegmentTimeRanges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,13 +91,14 @@ final class FilteredScanTest {
         List<StoredEvent> found = new ArrayList<>();
         long next =
                 disk.store()
+                        .engine()
                         .reader()
                         .scanStream(
                                 StreamId.of(stream),
                                 TestStore.key(0),
                                 range,
                                 EVENTS,
-                                disk.store().reader().watermark(0),
+                                disk.store().engine().reader().watermark(0),
                                 event -> found.add(StoredEvent.of(event)));
         assertThat(next).isEqualTo(ScanRange.NO_MORE);
         return found;
@@ -165,7 +166,7 @@ final class FilteredScanTest {
 
     /** Waits until the background task has computed the segments' time ranges. */
     private void awaitTimes(int segments) throws InterruptedException {
-        SegmentTimes times = disk.bucket().reader().times();
+        SegmentTimeRanges times = disk.bucket().reader().times();
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         for (int segment = 0; segment < segments; segment++) {
             while (times.of(segment).isEmpty()) {

@@ -19,17 +19,17 @@ import java.util.Map;
  * Each acknowledged transaction must occur exactly once and in order, and only expired events may
  * be marked or removed. Partitions that corruption affects are skipped.
  */
-final class FrameAuditor {
+public final class FrameAuditor {
     private final FrameScanner frames;
     private final StoreModel model;
     private final Map<Integer, List<StoredEvent>> found = new HashMap<>();
 
-    FrameAuditor(Device device, StoreModel model) throws IOException {
+    public FrameAuditor(Device device, StoreModel model) throws IOException {
         this.frames = new FrameScanner(device);
         this.model = model;
     }
 
-    void check(int bucketCount, int partitionCount) throws IOException {
+    public void check(int bucketCount, int partitionCount) throws IOException {
         for (int bucketId = 0; bucketId < bucketCount; bucketId++) {
             for (SegmentId segment : frames.segments(bucketId)) {
                 frames.visit(segment, this::collect);
@@ -72,7 +72,7 @@ final class FrameAuditor {
     }
 
     /** Returns the reader's current event, without its content. */
-    static StoredEvent eventAt(FrameReader frame) {
+    public static StoredEvent eventAt(FrameReader frame) {
         return new StoredEvent(
                 new EventId(
                         frame.eventIdMostSignificantBits(), frame.eventIdLeastSignificantBits()),

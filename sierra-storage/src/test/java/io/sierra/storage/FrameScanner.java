@@ -3,6 +3,7 @@ package io.sierra.storage;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
@@ -18,7 +19,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Lists the frames in a store's segments, without using its indexes or recovery. */
-final class FrameScanner {
+public final class FrameScanner {
     private static final int ALIGNMENT_BYTES = 8;
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -26,21 +27,21 @@ final class FrameScanner {
     private final long storeSalt;
 
     /** A frame with valid checksums. */
-    record Frame(long start, long end, FrameKind kind, int partitionId, long durableEnd) {}
+    public record Frame(long start, long end, FrameKind kind, int partitionId, long durableEnd) {}
 
     /** The device must hold a store that has been opened at least once. */
-    FrameScanner(Device device) throws IOException {
+    public FrameScanner(Device device) throws IOException {
         this.device = device;
         try (DeviceFile file = device.openForReading("meta.json")) {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
             file.read(bytes, 0);
-            MetaFile meta = JSON.readValue(bytes.array(), MetaFile.class);
+            StoreMetadata meta = JSON.readValue(bytes.array(), StoreMetadata.class);
             this.storeSalt = SegmentId.saltOf(meta.storeId());
         }
     }
 
     /** Returns a bucket's segments that have a file, starting at segment 0. */
-    List<SegmentId> segments(int bucketId) throws IOException {
+    public List<SegmentId> segments(int bucketId) throws IOException {
         List<SegmentId> segments = new ArrayList<>();
         while (true) {
             SegmentId next = new SegmentId(bucketId, segments.size(), storeSalt);
@@ -52,7 +53,7 @@ final class FrameScanner {
     }
 
     /** Returns the valid frames of a segment, skipping corrupt ranges. */
-    List<Frame> of(SegmentId segment) throws IOException {
+    public List<Frame> of(SegmentId segment) throws IOException {
         List<Frame> frames = new ArrayList<>();
         visit(
                 segment,
@@ -68,7 +69,7 @@ final class FrameScanner {
     }
 
     /** Calls the visitor at each valid frame of a segment, skipping corrupt ranges. */
-    void visit(SegmentId segment, Consumer<FrameReader> visitor) throws IOException {
+    public void visit(SegmentId segment, Consumer<FrameReader> visitor) throws IOException {
         try (DeviceFile file = device.openForReading(segment.dataFile());
                 Arena arena = Arena.ofConfined()) {
             MemorySegment data = file.map(0, file.size(), arena);

@@ -1,5 +1,6 @@
 package io.sierra.storage;
 
+import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -8,7 +9,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -45,12 +46,12 @@ final class FullDiskDeletionTest {
         segmentBytes = segmentSizeBytes;
         background = new ManuallySteppedExecutors(2);
         store =
-                EventStore.open(
+                TestStores.open(
                         new FaultyDevice(disk),
                         StoreOptions.defaults()
                                 .withPartitioning(1, 1)
                                 .withSegmentSizeBytes(segmentBytes),
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         () -> Instant.ofEpochMilli(nowMillis),
                         /* seed= */ 1);
@@ -92,7 +93,7 @@ final class FullDiskDeletionTest {
     private void work() throws IOException {
         for (int second = 0; second < 5; second++) {
             nowMillis += 1_000;
-            store().bucket(0).runMaintenance();
+            store().engine().bucket(0).runMaintenance();
             assertThat(background.settle(5_000)).isTrue();
         }
     }
@@ -118,7 +119,7 @@ final class FullDiskDeletionTest {
         assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(append(KEPT, 50_000)).isTrue();
         assertThat(store().streamVersion(KEPT)).isEqualTo(1);
-        BackupSimulator.assertVerifies(disk.copy());
+        assertVerifies(disk.copy());
     }
 
     @Test
@@ -180,6 +181,6 @@ final class FullDiskDeletionTest {
         work();
 
         assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        BackupSimulator.assertVerifies(disk.copy());
+        assertVerifies(disk.copy());
     }
 }

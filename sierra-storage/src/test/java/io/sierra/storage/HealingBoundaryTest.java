@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @IntegrationTest
 @SampledTest
-final class HealingBoundaryTest {
+public final class HealingBoundaryTest {
     private static final int SECTOR_BYTES = 512;
 
     private final HealingCluster cluster = new HealingCluster();
@@ -40,11 +40,11 @@ final class HealingBoundaryTest {
     private final Random random = new Random(RandomTestSeeds.from(1, 1).findFirst().orElseThrow());
 
     /** Corruption that destroys the last entries of a segment. */
-    enum LostEnd {
+    public enum LostEnd {
         LAST_SECTORS,
         FILE;
 
-        void apply(HealingNode node, int segment) throws IOException {
+        public void apply(HealingNode node, int segment) throws IOException {
             switch (this) {
                 case LAST_SECTORS -> node.zero(segment, 2 * SECTOR_BYTES, Integer.MAX_VALUE);
                 case FILE -> node.disk.delete(TestStore.dataFile(segment));
@@ -53,13 +53,13 @@ final class HealingBoundaryTest {
     }
 
     /** Corruption that destroys the checkpoint of a segment. */
-    enum LostStart {
+    public enum LostStart {
         CHECKPOINT,
         FIRST_SECTORS,
         CHECKPOINT_AND_LATER_SECTORS,
         FILE;
 
-        void apply(HealingNode node, int segment) throws IOException {
+        public void apply(HealingNode node, int segment) throws IOException {
             switch (this) {
                 case CHECKPOINT -> node.flip(segment, SegmentHeader.LENGTH_BYTES);
                 case FIRST_SECTORS -> node.zero(segment, 0, 4 * SECTOR_BYTES);
@@ -208,7 +208,8 @@ final class HealingBoundaryTest {
         // Segment 2 was created 40 hours ago, but its events are only 20 hours old.
         Duration age = Duration.ofHours(30);
         SegmentAges ages =
-                new SegmentAges(node.store, node.disk, () -> Instant.ofEpochMilli(node.nowMillis));
+                new SegmentAges(
+                        node.store.engine(), node.disk, () -> Instant.ofEpochMilli(node.nowMillis));
         assertThat(ages.agedEnd(1, age)).isEqualTo(18);
 
         try (HealingNode healed = node.copy()) {

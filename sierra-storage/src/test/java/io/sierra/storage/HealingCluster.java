@@ -6,9 +6,9 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.internal.StreamTrimOperation;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.StreamTrimOperation;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
@@ -19,15 +19,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Three {@link HealingNode}s with the same logs. Node {@code leader} creates the entries. */
-final class HealingCluster implements AutoCloseable {
+public final class HealingCluster implements AutoCloseable {
     /** Each partition has these streams, with its id as a suffix. */
     static final List<String> STREAMS = List.of("größe", "客户", "session");
 
     /** The prefix of the payloads that {@link #eraseAndTrim} deletes. */
-    static final String SECRET = "secret";
+    public static final String SECRET = "secret";
 
-    final HealingNode leader = new HealingNode();
-    final HealingNode follower = new HealingNode();
+    public final HealingNode leader = new HealingNode();
+    public final HealingNode follower = new HealingNode();
     final HealingNode third = new HealingNode();
 
     /** The nodes that receive new entries. */
@@ -35,13 +35,13 @@ final class HealingCluster implements AutoCloseable {
 
     long term = 1_024;
 
-    HealingCluster() throws IOException {
+    public HealingCluster() throws IOException {
         for (int id = 0; id < HealingNode.PARTITIONS; id++) {
             elect(id);
         }
     }
 
-    void elect(int partitionId) throws IOException {
+    public void elect(int partitionId) throws IOException {
         term += 1_024;
         assertThat(leader.logs().promise(partitionId, term)).isTrue();
         followers.forEach(node -> assertThat(node.logs().promise(partitionId, term)).isTrue());
@@ -51,7 +51,7 @@ final class HealingCluster implements AutoCloseable {
         commit(partitionId);
     }
 
-    void append(int partitionId, String stream, String payload) throws IOException {
+    public void append(int partitionId, String stream, String payload) throws IOException {
         stage(
                 partitionId,
                 TestStore.key(partitionId),
@@ -59,7 +59,7 @@ final class HealingCluster implements AutoCloseable {
         commit(partitionId);
     }
 
-    void append(int partitionId, String payload) throws IOException {
+    public void append(int partitionId, String payload) throws IOException {
         append(partitionId, STREAMS.getFirst(), payload);
     }
 
@@ -87,7 +87,7 @@ final class HealingCluster implements AutoCloseable {
     }
 
     /** Gives a node an entry that no other node gets, as a deposed leader has. */
-    static void appendUncommitted(HealingNode node, int partitionId, String payload)
+    public static void appendUncommitted(HealingNode node, int partitionId, String payload)
             throws IOException {
         node.bucket().forgetAppends(partitionId);
         assertThat(
@@ -105,7 +105,7 @@ final class HealingCluster implements AutoCloseable {
      * Writes a history with elections, replaced and carried entries, and different segment ends on
      * each node.
      */
-    void fill(int entries, RandomGenerator random) throws IOException {
+    public void fill(int entries, RandomGenerator random) throws IOException {
         for (int i = 1; i <= entries; i++) {
             int id = random.nextInt(HealingNode.PARTITIONS);
             if (i % 11 == 0) {
@@ -135,12 +135,12 @@ final class HealingCluster implements AutoCloseable {
     }
 
     /** Erases one stream of each partition, and deletes another. */
-    void eraseAndTrim() throws IOException {
-        EventReader reader = leader.store.reader();
+    public void eraseAndTrim() throws IOException {
+        EventReader reader = leader.store.engine().reader();
         for (int id = 0; id < HealingNode.PARTITIONS; id++) {
             append(
                     id,
-                    EraseOrder.of(
+                    NewTombstone.of(
                             reader,
                             id,
                             StreamId.of(STREAMS.get(1) + id),
@@ -161,14 +161,14 @@ final class HealingCluster implements AutoCloseable {
         persistCommits();
     }
 
-    private void append(int partitionId, @Nullable EraseOrder tombstone) throws IOException {
+    private void append(int partitionId, @Nullable NewTombstone tombstone) throws IOException {
         if (tombstone != null) {
             stage(partitionId, tombstone.partitionKey(), List.of(tombstone.event()));
             commit(partitionId);
         }
     }
 
-    void persistCommits() throws IOException {
+    public void persistCommits() throws IOException {
         for (HealingNode node : List.of(leader, follower, third)) {
             node.bucket().noteDurableEnd();
             node.settle();

@@ -5,21 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.BucketReopening;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.BucketReopener;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
-import io.sierra.storage.healing.internal.Donors;
-import io.sierra.storage.healing.internal.EntryDonor;
-import io.sierra.storage.healing.internal.HealingContext;
-import io.sierra.storage.healing.internal.HealingOptions;
-import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.healing.HealingContext;
+import io.sierra.storage.healing.HealingDonors;
+import io.sierra.storage.healing.HealingEntryDonor;
+import io.sierra.storage.healing.HealingOptions;
+import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.StreamNameRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -35,26 +36,26 @@ import org.jspecify.annotations.Nullable;
 
 /** A one-bucket replica in memory, whose clock, healer and bucket thread a test runs. */
 @SuppressWarnings("NullAway.Init") // set by start()
-final class HealingNode implements AutoCloseable {
-    static final int PARTITIONS = 3;
-    static final String MOUNT = "/mnt/archive";
+public final class HealingNode implements AutoCloseable {
+    public static final int PARTITIONS = 3;
+    public static final String MOUNT = "/mnt/archive";
     private static final StoreOptions OPTIONS =
             TestOptions.smallSegments(PARTITIONS, 1)
                     .withEraseDelayMillis(TimeUnit.DAYS.toMillis(30));
 
-    final MemoryDevice archive;
-    MemoryDevice disk;
+    public final MemoryDevice archive;
+    public MemoryDevice disk;
     FaultyDevice device;
-    EventStore store;
+    public EventStore store;
     long nowMillis;
     boolean isReachable = true;
     boolean hasQuorum = true;
 
     /** If not null, this node can fetch no more entries once the file exists. */
-    @Nullable String cutOffByFile;
+    public @Nullable String cutOffByFile;
 
     private ManuallySteppedExecutors background;
-    private EntryDonor donor;
+    private HealingEntryDonor donor;
     private boolean isRunning;
 
     HealingNode() throws IOException {
@@ -70,29 +71,29 @@ final class HealingNode implements AutoCloseable {
     }
 
     /** Returns a stopped node with copies of this node's disks. */
-    HealingNode copy() {
+    public HealingNode copy() {
         return new HealingNode(disk.copy(), archive.copy(), nowMillis);
     }
 
-    void start() throws IOException {
+    public void start() throws IOException {
         disk.mount(MOUNT, archive);
         device = new FaultyDevice(disk);
         background = new ManuallySteppedExecutors(2);
         store =
-                EventStore.open(
+                TestStores.open(
                         device,
                         OPTIONS,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         background,
                         () -> Instant.ofEpochMilli(nowMillis),
                         nowMillis++,
                         /* quorum= */ (_, _) -> 0);
-        store.addFeature(Features.REPLICAS);
-        donor = new EntryDonor(store.buckets());
+        store.engine().addFeature(FormatFeatures.REPLICAS);
+        donor = new HealingEntryDonor(store.engine().buckets());
         isRunning = true;
     }
 
-    void restart() throws IOException {
+    public void restart() throws IOException {
         close();
         start();
     }
@@ -107,11 +108,11 @@ final class HealingNode implements AutoCloseable {
         start();
     }
 
-    BucketStore bucket() {
-        return store.bucket(0);
+    public BucketStore bucket() {
+        return store.engine().bucket(0);
     }
 
-    ReplicatedLogs logs() {
+    public ReplicatedLogs logs() {
         return bucket().replicatedLogs();
     }
 
@@ -121,24 +122,24 @@ final class HealingNode implements AutoCloseable {
         bucket().drainStaged((_, _) -> {});
     }
 
-    void commit(int partitionId) throws IOException {
+    public void commit(int partitionId) throws IOException {
         sync();
         bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
         bucket().endBatch();
     }
 
-    void seal() throws IOException {
+    public void seal() throws IOException {
         bucket().endSegmentSoon(bucket().segments() - 1);
         bucket().runMaintenance();
         settle();
     }
 
-    void settle() {
+    public void settle() {
         var _ = background.settle(/* limit= */ 300);
     }
 
     /** Applies all tombstones to the files, and lets the node forget them. */
-    void compact() throws IOException {
+    public void compact() throws IOException {
         for (int i = 0; i < 5; i++) {
             nowMillis += 2 * OPTIONS.eraseDelayMillis();
             bucket().runMaintenance();
@@ -146,14 +147,14 @@ final class HealingNode implements AutoCloseable {
         }
     }
 
-    void compress() throws IOException {
+    public void compress() throws IOException {
         store.setSegmentCodec(SegmentCodec.ZSTD);
-        while (store.compressNextSegment()) {
+        while (store.engine().compressNextSegment()) {
             settle();
         }
     }
 
-    void moveToColdStorage() {
+    public void moveToColdStorage() {
         newArchiver(() -> {}).moveWhatIsDue();
     }
 
@@ -161,11 +162,11 @@ final class HealingNode implements AutoCloseable {
     Archiver newArchiver(Runnable duringPass) {
         nowMillis += 1_000;
         return new Archiver(
-                store,
+                store.engine(),
                 device,
                 new ArchiveOptions(MOUNT, Duration.ZERO),
                 () -> Instant.ofEpochMilli(nowMillis),
-                new ArchiveTiming(
+                new ArchiveGracePeriod(
                         Duration.ZERO,
                         () -> {
                             duringPass.run();
@@ -186,7 +187,7 @@ final class HealingNode implements AutoCloseable {
                 .map(target -> target.substring(MOUNT.length() + 1));
     }
 
-    byte[] storedBytes(int segment) throws IOException {
+    public byte[] storedBytes(int segment) throws IOException {
         try (DeviceFile file = openStored(segment)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
             file.read(bytes, 0);
@@ -194,14 +195,14 @@ final class HealingNode implements AutoCloseable {
         }
     }
 
-    void zero(int segment, long offset, int length) throws IOException {
+    public void zero(int segment, long offset, int length) throws IOException {
         try (DeviceFile file = openStored(segment)) {
             file.write(ByteBuffer.allocate((int) Math.min(length, file.size() - offset)), offset);
             file.sync();
         }
     }
 
-    void flip(int segment, int offset) throws IOException {
+    public void flip(int segment, int offset) throws IOException {
         byte flipped = (byte) (storedBytes(segment)[offset] ^ 0x10);
         try (DeviceFile file = openStored(segment)) {
             file.write(ByteBuffer.wrap(new byte[] {flipped}), offset);
@@ -210,7 +211,7 @@ final class HealingNode implements AutoCloseable {
     }
 
     /** Returns the offset of a text in the stored bytes of a segment. */
-    int offsetOf(int segment, String text) throws IOException {
+    public int offsetOf(int segment, String text) throws IOException {
         int offset =
                 new String(storedBytes(segment), StandardCharsets.ISO_8859_1).lastIndexOf(text);
         assertThat(offset).as("offset of " + text).isNotNegative();
@@ -220,15 +221,15 @@ final class HealingNode implements AutoCloseable {
     /** Flips a byte of a text, and reports the segment. */
     void corrupt(int segment, String text) throws IOException {
         flip(segment, offsetOf(segment, text));
-        store.healer().suspect(0, segment);
+        store.engine().healer().suspect(0, segment);
     }
 
     // ---- Healing
 
     private final List<HealingNode> peers = new ArrayList<>();
 
-    private final Donors donors =
-            new Donors() {
+    private final HealingDonors donors =
+            new HealingDonors() {
                 @Override
                 public List<Integer> nodesFor(int partitionId) {
                     return IntStream.range(0, peers.size()).boxed().toList();
@@ -250,14 +251,14 @@ final class HealingNode implements AutoCloseable {
             };
 
     /** Runs the healer for a simulated few minutes, and returns the remaining problems. */
-    List<HealingStatus.Problem> healFrom(HealingNode... others) throws IOException {
+    public List<HealingStatus.Problem> healFrom(HealingNode... others) throws IOException {
         for (int i = 0; i < 40 && device.faults().isRunning(); i++) {
             step(others);
-            if (i > 5 && store.healingStatus().problems().isEmpty()) {
+            if (i > 5 && store.engine().healingStatus().problems().isEmpty()) {
                 break;
             }
         }
-        return store.healingStatus().problems();
+        return store.engine().healingStatus().problems();
     }
 
     /** Runs one step of the healer, the bucket thread and the background work, in ten seconds. */
@@ -265,7 +266,8 @@ final class HealingNode implements AutoCloseable {
         peers.clear();
         peers.addAll(List.of(others));
         var _ =
-                store.healer()
+                store.engine()
+                        .healer()
                         .step(
                                 new HealingContext(
                                         HealingOptions.withRecheckAfter(Duration.ofSeconds(10)),
@@ -273,7 +275,7 @@ final class HealingNode implements AutoCloseable {
                                         () -> nowMillis,
                                         _ -> {},
                                         () -> false));
-        BucketReopening reopening = store.buckets().getFirst().reopening();
+        BucketReopener reopening = store.engine().buckets().getFirst().reopening();
         if (reopening != null) {
             var _ = reopening.advance();
         }
@@ -286,7 +288,7 @@ final class HealingNode implements AutoCloseable {
 
     List<Integer> offlinePartitions() {
         return IntStream.range(0, PARTITIONS)
-                .filter(id -> store.failureOf(id) != null)
+                .filter(id -> store.engine().failureOf(id) != null)
                 .boxed()
                 .toList();
     }
@@ -296,7 +298,7 @@ final class HealingNode implements AutoCloseable {
         List<Object> seen = new ArrayList<>();
         long[] ends = new long[PARTITIONS];
         for (int id = 0; id < PARTITIONS; id++) {
-            ends[id] = store.reader().watermark(id);
+            ends[id] = store.engine().reader().watermark(id);
             List<StoredEvent> events = new ArrayList<>();
             store.scanPartition(
                     id,
@@ -310,8 +312,10 @@ final class HealingNode implements AutoCloseable {
             }
             for (String name : HealingCluster.STREAMS) {
                 StreamId stream = StreamId.of(name + id);
-                seen.add(store.reader().streamVersion(stream, TestStore.key(id), ends[id]));
-                store.reader()
+                seen.add(
+                        store.engine().reader().streamVersion(stream, TestStore.key(id), ends[id]));
+                store.engine()
+                        .reader()
                         .scanStream(
                                 stream,
                                 TestStore.key(id),
@@ -323,15 +327,16 @@ final class HealingNode implements AutoCloseable {
             }
         }
         seen.addAll(
-                store.reader()
-                        .listStreams(new StreamRange(new byte[0], new byte[0]), 100, ends)
+                store.engine()
+                        .reader()
+                        .listStreams(new StreamNameRange(new byte[0], new byte[0]), 100, ends)
                         .streams());
         return seen;
     }
 
     /** Asserts that this node is online, intact, and shows the same as another node. */
-    void assertEquals(HealingNode other) throws IOException {
-        assertThat(store.healingStatus().problems()).isEmpty();
+    public void assertEquals(HealingNode other) throws IOException {
+        assertThat(store.engine().healingStatus().problems()).isEmpty();
         assertThat(contents()).isEqualTo(other.contents());
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
         assertThat(disk.list("buckets/00000"))

@@ -2,8 +2,9 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.internal.HealingStatus;
-import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.healing.HealingStatus;
+import io.sierra.storage.healing.HealingStatus.Remedy;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
@@ -133,7 +134,7 @@ final class HealingSweepTest {
                     corruption.apply(node);
                     node.start();
                 }
-                node.store.healer().suspect(0, segment);
+                node.store.engine().healer().suspect(0, segment);
                 check(node, /* mayNeedOperator= */ isOpen && !isRunning);
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError(
@@ -163,7 +164,7 @@ final class HealingSweepTest {
             node.compact();
             node.assertEquals(cluster.leader);
         }
-        if (node.store.features().contains(Features.ERASURES)) {
+        if (node.store.engine().features().contains(FormatFeatures.ERASURES)) {
             assertThat(DiskContentSearcher.in(node.disk, HealingCluster.SECRET)).isEmpty();
             assertThat(DiskContentSearcher.in(node.archive, HealingCluster.SECRET)).isEmpty();
         }

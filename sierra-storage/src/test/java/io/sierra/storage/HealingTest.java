@@ -6,26 +6,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.backup.internal.IdFile;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.bucket.BucketReindexer;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.Reindex;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
-import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.healing.internal.StoreHealer;
-import io.sierra.storage.healing.internal.StoreSurvey;
-import io.sierra.storage.internal.BulkWriteRule;
-import io.sierra.storage.internal.HealingStatus.Problem;
-import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.healing.HealingStatus.Problem;
+import io.sierra.storage.healing.HealingStatus.Remedy;
+import io.sierra.storage.healing.IntactEventFinder;
+import io.sierra.storage.healing.StoreHealer;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
@@ -96,7 +97,7 @@ final class HealingTest {
 
         assertThat(node.healFrom(leader)).isEmpty();
 
-        assertThat(node.store.healingStatus().healedSegments()).isOne();
+        assertThat(node.store.engine().healingStatus().healedSegments()).isOne();
         node.assertEquals(leader);
     }
 
@@ -107,13 +108,13 @@ final class HealingTest {
         node.corrupt(0, "second");
         node.step(leader);
         node.step(leader);
-        assertThat(node.store.healingStatus().problems()).hasSize(1);
+        assertThat(node.store.engine().healingStatus().problems()).hasSize(1);
         node.flip(0, offset);
 
         assertThat(node.healFrom(leader)).isEmpty();
 
         assertThat(node.bucket().segments()).isOne();
-        assertThat(node.store.healingStatus().healedSegments()).isZero();
+        assertThat(node.store.engine().healingStatus().healedSegments()).isZero();
     }
 
     @Test
@@ -280,13 +281,13 @@ final class HealingTest {
         node.moveToColdStorage();
         node.restart();
         node.disk.mount(HealingNode.MOUNT, null);
-        assertThatThrownBy(node::contents).isInstanceOf(UnreachableException.class);
+        assertThatThrownBy(node::contents).isInstanceOf(StorageUnavailableException.class);
         assertThat(node.healFrom(leader)).isEmpty();
-        assertThat(node.store.healingStatus().healedSegments()).isZero();
+        assertThat(node.store.engine().healingStatus().healedSegments()).isZero();
 
         node.archive.delete(node.coldPathOf(1).orElseThrow());
         node.restart();
-        assertThatThrownBy(node::contents).isInstanceOf(UnreachableException.class);
+        assertThatThrownBy(node::contents).isInstanceOf(StorageUnavailableException.class);
 
         assertHeals();
         node.moveToColdStorage();
@@ -314,9 +315,9 @@ final class HealingTest {
     }
 
     private void reindexAndStart(int segment) throws IOException {
-        StoreFiles files = StoreFiles.of(node.disk, MetaFile.read(node.disk));
-        try (Reindex reindex =
-                new Reindex(node.disk, files.meta().storeId(), 0, files.partitionIds(0))) {
+        StoreFiles files = StoreFiles.of(node.disk, StoreMetadata.read(node.disk));
+        try (BucketReindexer reindex =
+                new BucketReindexer(node.disk, files.meta().storeId(), 0, files.partitionIds(0))) {
             reindex.rebuild(segment);
             StoreHealer.healAtStartup(files, 0, reindex.corruptSegments());
         }
@@ -348,7 +349,7 @@ final class HealingTest {
     void unreadableSector_isSkipped(int offset) throws IOException {
         cluster.fill(70, random);
         node.device.faults().makeUnreadable(TestStore.dataFile(1), offset, offset + 512L);
-        node.store.healer().suspect(0, 1);
+        node.store.engine().healer().suspect(0, 1);
         byte[] before = node.storedBytes(1);
 
         for (int i = 0; i < 10 && Arrays.equals(before, node.storedBytes(1)); i++) {
@@ -438,7 +439,7 @@ final class HealingTest {
                     node.healFrom(leader, third), Remedy.REPLACE_NODE, "may have held a vote");
             assertThat(node.offlinePartitions()).containsExactly(0, 1, 2);
         } else {
-            node.store.healer().suspect(0, 0);
+            node.store.engine().healer().suspect(0, 0);
             assertHeals();
             assertThat(node.logs().promised(0)).isEqualTo(1_000_000);
         }
@@ -448,9 +449,9 @@ final class HealingTest {
     void missingBucket_isNamedAsTheProblem() throws IOException {
         appendThree();
         node.close();
-        BucketSwap.deleteTree(node.disk, "buckets/00000");
+        BucketDirectorySwap.deleteTree(node.disk, "buckets/00000");
         node.start();
-        node.store.healer().suspect(0, 0);
+        node.store.engine().healer().suspect(0, 0);
 
         assertProblem(
                 node.healFrom(leader),
@@ -488,7 +489,7 @@ final class HealingTest {
         assertThat(node.offlinePartitions()).containsExactly(1);
 
         node.hasQuorum = false;
-        node.store.healer().retryNow();
+        node.store.engine().healer().retryNow();
         assertHeals();
     }
 
@@ -510,7 +511,7 @@ final class HealingTest {
             }
         }
         node.start();
-        IntStream.range(0, segments).forEach(i -> node.store.healer().suspect(0, i));
+        IntStream.range(0, segments).forEach(i -> node.store.engine().healer().suspect(0, i));
         assertHeals();
 
         node.corrupt(0, "event");
@@ -561,9 +562,9 @@ final class HealingTest {
         node.zero(0, node.offsetOf(0, "second"), 1);
         node.restart();
 
-        Position end = new StoreSurvey(node.store.buckets()).intactEndOf(1);
+        Position end = new IntactEventFinder(node.store.engine().buckets()).intactEndOf(1);
 
-        assertThat(node.store.reader().watermark(1)).isLessThan(3);
+        assertThat(node.store.engine().reader().watermark(1)).isLessThan(3);
         assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
     }
 
@@ -576,7 +577,7 @@ final class HealingTest {
         node.disk.delete(TestStore.dataFile(1));
         node.start();
 
-        Position end = new StoreSurvey(node.store.buckets()).intactEndOf(1);
+        Position end = new IntactEventFinder(node.store.engine().buckets()).intactEndOf(1);
 
         assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
     }
@@ -614,7 +615,7 @@ final class HealingTest {
         cluster.fill(10, random);
         cluster.eraseAndTrim();
         leader.compact();
-        IdFile.LOSS.create(leader.disk);
+        HistoryIdFile.LOSS.create(leader.disk);
         leader.restart();
         node.compact();
         node.close();
@@ -672,10 +673,10 @@ final class HealingTest {
     @Test
     void tombstoneFromAnotherReplicasLog_survivesTheReopening() throws IOException {
         appendThree();
-        EraseOrder order =
+        NewTombstone order =
                 Objects.requireNonNull(
-                        EraseOrder.of(
-                                leader.store.reader(),
+                        NewTombstone.of(
+                                leader.store.engine().reader(),
                                 2,
                                 StreamId.of("größe2"),
                                 TestStore.key(2),
@@ -726,7 +727,8 @@ final class HealingTest {
         node.seal();
         node.bucket()
                 .archive()
-                .configure(() -> node.device.outside(HealingNode.MOUNT), ArchiveTiming.DEFAULT);
+                .configure(
+                        () -> node.device.outside(HealingNode.MOUNT), ArchiveGracePeriod.DEFAULT);
         node.bucket().archive().move(0, () -> false);
         assertThat(node.bucket().archive().isPending(0)).isTrue();
         node.disk.mount(HealingNode.MOUNT, null);
@@ -760,7 +762,7 @@ final class HealingTest {
         appendThree();
         node.seal();
         node.corrupt(0, "second");
-        node.disk.setUsableBytes(BulkWriteRule.RESERVED_BYTES);
+        node.disk.setUsableBytes(BulkWritePolicy.RESERVED_BYTES);
 
         assertProblem(node.healFrom(leader), Remedy.WAITING, "free space");
 
@@ -820,7 +822,7 @@ final class HealingTest {
                     assertThat(copy.device.faults().isRunning()).as(e.toString()).isFalse();
                 }
                 copy.losePower(random);
-                copy.store.healer().suspect(0, 1);
+                copy.store.engine().healer().suspect(0, 1);
 
                 assertThat(copy.healFrom(leader)).as("crash point %d", point).isEmpty();
                 copy.assertEquals(leader);
@@ -831,7 +833,7 @@ final class HealingTest {
     private HealingNode startSuspectingCopy() throws IOException {
         HealingNode copy = node.copy();
         copy.start();
-        copy.store.healer().suspect(0, 1);
+        copy.store.engine().healer().suspect(0, 1);
         return copy;
     }
 }

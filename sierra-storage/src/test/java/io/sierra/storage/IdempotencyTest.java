@@ -41,19 +41,18 @@ final class IdempotencyTest {
         }
 
         AppendResult append(PartitionKey key, NewEvent... events) {
-            return bucket().stage(key, List.of(events), EventStore.ALONE_TERM, 1_000);
+            return bucket().stage(key, List.of(events), BucketStore.ALONE_TERM, 1_000);
         }
 
-        @SuppressWarnings("deprecation") // The released signature has to keep working.
         AppendResult appendReportingIdConflictLast(NewEvent event) {
             return bucket().stage(
-                            key(0),
-                            List.of(event),
-                            /* checks= */ List.of(),
-                            EventStore.ALONE_TERM,
-                            1_000,
-                            true,
-                            null);
+                            new BucketStore.PlainTransaction(
+                                    key(0),
+                                    List.of(event),
+                                    /* checks= */ List.of(),
+                                    /* reportsIdConflictLast= */ true),
+                            new BucketStore.Leader(
+                                    BucketStore.ALONE_TERM, 1_000, /* refusesNew= */ null));
         }
 
         private BucketStore bucket() {

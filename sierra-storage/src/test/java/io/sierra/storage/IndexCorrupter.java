@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** Corrupts the index files of a closed store, which the store must then rebuild. */
-final class IndexCorrupter {
+public final class IndexCorrupter {
     private final RandomGenerator random;
 
-    IndexCorrupter(RandomGenerator random) {
+    public IndexCorrupter(RandomGenerator random) {
         this.random = random;
     }
 
     /** Deletes, truncates, overwrites or swaps some index files. Returns what it did. */
-    List<String> corrupt(MemoryDevice disk, int bucketCount) throws IOException {
+    public List<String> corrupt(MemoryDevice disk, int bucketCount) throws IOException {
         List<String> files = indexFiles(disk, bucketCount);
         List<String> done = new ArrayList<>();
         if (files.isEmpty()) {
@@ -34,7 +34,7 @@ final class IndexCorrupter {
     }
 
     /** Deletes all index files of the only bucket. */
-    static void deleteAll(MemoryDevice disk) throws IOException {
+    public static void deleteAll(MemoryDevice disk) throws IOException {
         for (String file : indexFiles(disk, 1)) {
             disk.delete(file);
         }

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.storage.agent.BucketAgent;
-import io.sierra.storage.bucket.Quorum;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -12,20 +12,21 @@ import java.util.concurrent.Executor;
  * Background executors that run appends on the calling thread, so that a test can mix {@link
  * EventStore#append} with direct calls to a bucket.
  */
-final class InlineWriteExecutors implements BackgroundExecutors {
+public final class InlineWriteExecutors implements BackgroundExecutors {
     private final BackgroundExecutors threads = BackgroundExecutors.threads();
     private final long startNanos = System.nanoTime();
     private Runnable handOver = () -> {};
 
     private InlineWriteExecutors() {}
 
-    static EventStore open(Device device, StoreOptions options) throws IOException {
+    public static EventStore open(Device device, StoreOptions options) throws IOException {
         InlineWriteExecutors background = new InlineWriteExecutors();
-        EventStore store = EventStore.open(device, options, background, Quorum.ALONE);
+        EventStore store = TestStores.open(device, options, background);
         background.handOver =
                 () -> {
                     for (int id = 0; id < store.partitioning().partitionCount(); id++) {
-                        store.buckets()
+                        store.engine()
+                                .buckets()
                                 .get(store.partitioning().bucketOf(id))
                                 .watermark(id)
                                 .handOver();

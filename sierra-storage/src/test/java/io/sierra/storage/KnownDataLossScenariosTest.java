@@ -12,6 +12,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.FrameScanner.Frame;
+import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.DiskOperationPause;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Named scenarios in which other stores have lost data. The simulation also covers them. See also
- * {@link CrashPointsTest}, {@link DiskFullTest} and {@link MetaFileTest}.
+ * {@link CrashPointsTest}, {@link DiskFullTest} and {@code StoreMetadataTest}.
  */
 final class KnownDataLossScenariosTest {
     /** Six payloads of this size fill a segment. */
@@ -101,7 +102,7 @@ final class KnownDataLossScenariosTest {
         void transactionThatDoesNotFit_movesWhollyToTheNextSegment() throws IOException {
             try (TestStore disk = partlyFilled()) {
                 int entries = disk.entries(0);
-                disk.bucket().stage(key(0), THREE_EVENTS, EventStore.ALONE_TERM, 0);
+                disk.bucket().stage(key(0), THREE_EVENTS, BucketStore.ALONE_TERM, 0);
                 disk.bucket().write();
                 assertThat(disk.payloads(0)).as("not acknowledged yet").containsExactly("before");
                 disk.confirm();
@@ -162,7 +163,11 @@ final class KnownDataLossScenariosTest {
             disk.start();
             assertThat(disk.findings()).isEmpty();
             assertThat(disk.payloads(0)).hasSize(20);
-            assertThat(disk.store().reader().streamVersion(StreamId.of("stream-0"), key(0), 20))
+            assertThat(
+                            disk.store()
+                                    .engine()
+                                    .reader()
+                                    .streamVersion(StreamId.of("stream-0"), key(0), 20))
                     .isEqualTo(19);
         }
     }
@@ -194,7 +199,7 @@ final class KnownDataLossScenariosTest {
         /** Appends one batch as a server does. The batch fills the segment midway. */
         private static Void appendOverARollOver(TestStore disk) throws IOException {
             for (int i = 0; i < 8; i++) {
-                disk.bucket().stage(key(0), List.of(event(0, LARGE)), EventStore.ALONE_TERM, 0);
+                disk.bucket().stage(key(0), List.of(event(0, LARGE)), BucketStore.ALONE_TERM, 0);
             }
             disk.confirm();
             return null;
@@ -505,10 +510,11 @@ final class KnownDataLossScenariosTest {
                     disk.start();
                     assertThat(disk.payloads(0)).hasSize(events);
                     StreamId stream = StreamId.of("stream-0");
-                    assertThat(disk.store().reader().streamVersion(stream, key(0), events))
+                    assertThat(disk.store().engine().reader().streamVersion(stream, key(0), events))
                             .isEqualTo(events - 1);
                     var versions = new ArrayList<Long>();
                     disk.store()
+                            .engine()
                             .reader()
                             .scanStream(
                                     stream,

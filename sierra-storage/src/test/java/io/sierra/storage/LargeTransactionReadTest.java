@@ -43,6 +43,7 @@ final class LargeTransactionReadTest {
     private List<String> load(int stream, boolean isBackwards) throws IOException {
         List<String> payloads = new ArrayList<>();
         disk.store()
+                .engine()
                 .reader()
                 .scanStream(
                         StreamId.of("客户-" + stream),
@@ -57,6 +58,7 @@ final class LargeTransactionReadTest {
     private List<String> get(int event) throws IOException {
         List<String> payloads = new ArrayList<>();
         disk.store()
+                .engine()
                 .reader()
                 .get(
                         TestEventFactory.id(event + 1),

@@ -29,7 +29,7 @@ class LostDirectoryLockTest {
     @BeforeEach
     void open() throws IOException {
         store = EventStore.open(directory, TestOptions.smallSegments(1, 1));
-        bucket = store.bucket(0);
+        bucket = store.engine().bucket(0);
         data = directory.resolve("buckets/00000/segments/0000000000/data.evts");
         assertThat(append()).isInstanceOf(AppendResult.Appended.class);
     }
@@ -65,7 +65,7 @@ class LostDirectoryLockTest {
 
     @Test
     void lockLossDuringSync_doesNotCommitTheAppend() throws IOException {
-        bucket.stage(key(0), List.of(event(0, "x")), EventStore.ALONE_TERM, 0);
+        bucket.stage(key(0), List.of(event(0, "x")), BucketStore.ALONE_TERM, 0);
         bucket.write();
         take();
         assertThatIOException().isThrownBy(bucket::sync).withMessageStartingWith(REASON);

@@ -1,14 +1,16 @@
 package io.sierra.storage;
 
 import io.sierra.storage.agent.BucketAgent;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.ManualExecutor;
+import io.sierra.storage.index.TestIndexOptions;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /** Background executors that run tasks only when a test steps them, on the test's thread. */
-final class ManuallySteppedExecutors implements BackgroundExecutors {
+public final class ManuallySteppedExecutors implements BackgroundExecutors {
     private final ManualExecutor allocation = new ManualExecutor();
     private final ManualExecutor sealing = new ManualExecutor();
     private final ManualExecutor merging = new ManualExecutor();
@@ -18,9 +20,9 @@ final class ManuallySteppedExecutors implements BackgroundExecutors {
     private final long startNanos = System.nanoTime();
     private boolean isAllocating = true;
 
-    ManuallySteppedExecutors(int fanOut) {
+    public ManuallySteppedExecutors(int fanOut) {
         this.indexes =
-                new IndexOptions(
+                TestIndexOptions.of(
                         sealing,
                         merging,
                         rebuilding,
@@ -37,7 +39,7 @@ final class ManuallySteppedExecutors implements BackgroundExecutors {
     }
 
     /** Disables preallocation for stores that are opened from now on. */
-    void neverAllocate() {
+    public void neverAllocate() {
         isAllocating = false;
     }
 
@@ -47,23 +49,23 @@ final class ManuallySteppedExecutors implements BackgroundExecutors {
     }
 
     /** Runs one index rebuild or compaction step. Returns false if none is queued. */
-    boolean stepRebuilding() {
+    public boolean stepRebuilding() {
         return rebuilding.runOne();
     }
 
     /** Writes the next pending index. Returns false if none is queued. */
-    boolean stepSealing() {
+    public boolean stepSealing() {
         return sealing.runOne();
     }
 
     /** Runs one randomly chosen task. Returns false if none is queued. */
-    boolean step(RandomGenerator random) {
+    public boolean step(RandomGenerator random) {
         List<ManualExecutor> waiting = waiting();
         return !waiting.isEmpty() && waiting.get(random.nextInt(waiting.size())).runOne();
     }
 
     /** Runs up to {@code limit} tasks. Returns true if that emptied all queues. */
-    boolean settle(int limit) {
+    public boolean settle(int limit) {
         for (int done = 0; done < limit; done++) {
             List<ManualExecutor> waiting = waiting();
             if (waiting.isEmpty()) {

@@ -1,7 +1,8 @@
 package io.sierra.storage;
 
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.FormatFeatures;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
@@ -16,17 +17,17 @@ public final class ManuallySteppedReplica implements AutoCloseable {
         this.store = store;
     }
 
-    /** Like {@link EventStore#openReplica}; {@code random} seeds the index options and ids. */
+    /** Like {@link TestStores#openReplica}; {@code random} seeds the index options and ids. */
     public static ManuallySteppedReplica open(
             Device device,
             StoreOptions options,
-            SegmentLengths lengths,
+            SegmentSizeThresholds lengths,
             InstantSource clock,
             RandomGenerator random)
             throws IOException {
         ManuallySteppedExecutors background = new ManuallySteppedExecutors(random.nextInt(2, 5));
         EventStore store =
-                EventStore.open(
+                TestStores.open(
                         device,
                         options,
                         lengths,
@@ -35,7 +36,7 @@ public final class ManuallySteppedReplica implements AutoCloseable {
                         random.nextLong(),
                         /* quorum= */ (_, _) -> 0);
         try {
-            store.addFeature(Features.REPLICAS);
+            store.engine().addFeature(FormatFeatures.REPLICAS);
             return new ManuallySteppedReplica(background, store);
         } catch (IOException e) {
             try {

@@ -3,11 +3,10 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.FrameScanner.Frame;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -40,9 +39,9 @@ final class ManyCorruptFramesTest {
             StoreFiles files = StoreFiles.open(disk.disk());
             SegmentFile segment = files.segments(0).getFirst();
             int found = 0;
-            try (FrameScan scan = files.scan(segment, false, read::addAndGet)) {
-                for (Step step = scan.next(); step != Step.END; step = scan.next()) {
-                    found += step == Step.DAMAGE ? 1 : 0;
+            try (FrameWalk frames = files.walk(segment, read::addAndGet)) {
+                while (frames.next()) {
+                    found += frames.damage() != null ? 1 : 0;
                 }
             }
 

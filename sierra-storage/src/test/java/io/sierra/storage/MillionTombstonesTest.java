@@ -4,7 +4,7 @@ import static io.sierra.storage.TombstoneFixture.AMPLE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.TombstoneFixture.Machine;
-import io.sierra.storage.bucket.EraseNotes;
+import io.sierra.storage.bucket.CompactionCheckpoint;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.ChildJvm;
@@ -120,7 +120,7 @@ final class MillionTombstonesTest {
 
         private void restartWithoutCheckpoint() throws IOException {
             Machine restored = leader();
-            EraseNotes.forget(restored.device(), 0);
+            CompactionCheckpoint.forget(restored.device(), 0);
             try (TombstoneFixture node = restored.start(AMPLE_BYTES)) {
                 assertThat(node.bucket.nextErasure(0)).isEqualTo(TRIMS - 1);
             }

@@ -3,51 +3,15 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.backup.Backup;
-import io.sierra.storage.backup.BackupListener;
-import io.sierra.storage.backup.BackupManifest;
-import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.check.Finding;
-import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
-import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.stats.StatsReader;
 import java.io.IOException;
-import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests missing sealed segments. Segment n holds entries of partition n and of partition 4. */
-final class MissingSegmentTest {
-    private static final int FILLER = 4;
-    private TestStore disk;
-
-    @BeforeEach
-    void fillThreeSegments() throws IOException {
-        disk = new TestStore(5);
-        for (int segment = 0; segment < 3; segment++) {
-            disk.append(segment, "in " + segment);
-            while (disk.bucket().status().segments() == segment + 1) {
-                disk.append(FILLER, "x".repeat(20_000));
-            }
-        }
-        disk.append(3, "in 3");
-        disk.awaitIndexes();
-        disk.shutDown();
-    }
-
-    @AfterEach
-    void close() throws IOException {
-        disk.close();
-    }
-
+final class MissingSegmentTest extends MissingSegmentTestBase {
     @ParameterizedTest(name = "segment {0}")
     @ValueSource(ints = {0, 1, 2})
     void missingSegment_takesOnlyItsPartitionsOffline(int missing) throws IOException {
@@ -80,52 +44,6 @@ final class MissingSegmentTest {
         deleteDirectory(missing);
 
         assertOutOfServiceAfterEachStart(missing);
-    }
-
-    /** An index proves that the segment existed, so no tool may treat the rest as complete. */
-    @ParameterizedTest
-    @ValueSource(strings = {"file", "directory", "zeros"})
-    void missingNewestSegment_isReportedByEveryTool(String lost) throws IOException {
-        switch (lost) {
-            case "file" -> disk.disk().delete(TestStore.dataFile(3));
-            case "directory" -> deleteDirectory(3);
-            default -> disk.overwrite(3, 0, 1 << 18, 0);
-        }
-
-        List<Finding> findings = RepairTest.verify(disk.disk());
-        assertThat(findings).hasSize(1);
-        assertThat(findings.getFirst().problem())
-                .contains(TestStore.dataFile(3), "its contents are unknown");
-
-        List<String> damages = new ArrayList<>();
-        UUID storeId = MetaFile.read(disk.disk()).storeId();
-        try (BackupTarget target = BackupTarget.openOrCreate(new MemoryDevice(), storeId)) {
-            BackupManifest made =
-                    Backup.make(
-                                    StoreFiles.open(disk.disk()),
-                                    target,
-                                    addingTo(damages),
-                                    InstantSource.system())
-                            .manifest();
-            assertThat(made.damages()).hasSize(1);
-            assertThat(made.partitions())
-                    .as("as far as they are known")
-                    .extracting(BackupManifest.PartitionEnd::partitionId)
-                    .containsExactly(0, 1, 2, FILLER);
-        }
-        assertThat(damages).singleElement().asString().contains(TestStore.dataFile(3));
-
-        assertThatThrownBy(() -> StatsReader.read(StoreFiles.open(disk.disk()), 1, _ -> {}))
-                .hasMessageContainingAll(TestStore.dataFile(3), "is missing", "verify");
-    }
-
-    private static BackupListener addingTo(List<String> damages) {
-        return new BackupListener() {
-            @Override
-            public void damaged(String problem) {
-                damages.add(problem);
-            }
-        };
     }
 
     /** The file length alone reveals the truncation, without reading indexes or frames. */
@@ -175,15 +93,6 @@ final class MissingSegmentTest {
         assertThatThrownBy(disk::start)
                 .hasMessageContaining(
                         "segments/old is not a segment: move it out of the data directory");
-    }
-
-    private void deleteDirectory(int segment) throws IOException {
-        String directory = "buckets/00000/segments/%010d".formatted(segment);
-        for (String name : disk.disk().list(directory)) {
-            disk.disk().delete(directory + "/" + name);
-        }
-        disk.disk().delete(directory);
-        disk.disk().syncDirectory("buckets/00000/segments");
     }
 
     @Test

@@ -11,11 +11,11 @@ import io.sierra.storage.StoreModel.Transaction;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListNotReadyException;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Compares what a store's readers return with a {@link StoreModel}. Reads of partitions that
  * corruption affects may fail with a clear error, but must never return wrong data.
  */
-final class ModelChecker {
+public final class ModelChecker {
     private final EventStore store;
     private final StoreModel model;
     private final RandomGenerator random;
@@ -40,14 +40,14 @@ final class ModelChecker {
     /** True if compaction has removed all expired events from the files. */
     private boolean isCompacted;
 
-    ModelChecker(EventStore store, StoreModel model, RandomGenerator random) {
+    public ModelChecker(EventStore store, StoreModel model, RandomGenerator random) {
         this.store = store;
         this.model = model;
         this.random = random;
     }
 
     /** Adopts the staged transactions that survived a restart, then checks everything. */
-    void adoptAndCheck() throws IOException {
+    public void adoptAndCheck() throws IOException {
         Map<Integer, Integer> survivors = new HashMap<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             String damage = damageOf(id);
@@ -63,7 +63,7 @@ final class ModelChecker {
     }
 
     private int survivorsIn(int partitionId) {
-        long end = store.reader().watermark(partitionId);
+        long end = store.engine().reader().watermark(partitionId);
         long expected = model.eventsIn(partitionId).size();
         assertThat(end)
                 .as("acknowledged events of partition %d", partitionId)
@@ -83,13 +83,13 @@ final class ModelChecker {
     }
 
     /** Checks everything once no tombstone is pending, including the counts by event name. */
-    void checkCarriedOut() throws IOException {
+    public void checkCarriedOut() throws IOException {
         isCompacted = true;
         checkAll();
     }
 
     /** Checks that all reads return exactly the acknowledged events. */
-    void checkAll() throws IOException {
+    public void checkAll() throws IOException {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             String damage = damageOf(id);
             if (damage != null) {
@@ -112,15 +112,18 @@ final class ModelChecker {
         Map<String, Long> expected = new TreeMap<>();
         for (int id = 0; id < count; id++) {
             if (damageOf(id) == null && !model.isConcerned(id)) {
-                ends[id] = store.reader().watermark(id);
+                ends[id] = store.engine().reader().watermark(id);
                 model.liveOf(model.eventsIn(id))
                         .forEach(event -> expected.put(nameOf(event), event.streamVersion()));
             }
         }
-        StreamPage page;
+        StreamListPage page;
         try {
-            page = store.reader().listStreams(StreamRange.ALL, Integer.MAX_VALUE, ends);
-        } catch (ListIncompleteException _) {
+            page =
+                    store.engine()
+                            .reader()
+                            .listStreams(StreamNameRange.ALL, Integer.MAX_VALUE, ends);
+        } catch (StreamListNotReadyException _) {
             return;
         }
         assertThat(page.hasMore()).isFalse();
@@ -142,7 +145,8 @@ final class ModelChecker {
         boolean isExact =
                 isCompacted || IntStream.range(0, ends.length).noneMatch(model::hasExpired);
         EventCounts counts =
-                store.reader()
+                store.engine()
+                        .reader()
                         .countEvents(
                                 new byte[0],
                                 isExact ? EventGrouping.NAME : EventGrouping.NONE,
@@ -252,7 +256,7 @@ final class ModelChecker {
         StreamId streamId = StreamId.of(expected.getFirst().streamId());
         PartitionKey key = expected.getLast().partitionKey();
         List<StoredEvent> live = model.liveOf(expected);
-        EventReader reader = store.reader();
+        EventReader reader = store.engine().reader();
         long watermark = reader.watermark(expected.getFirst().partitionId());
         for (int version = 0; version < expected.size(); version++) {
             if (expected.get(version).streamVersion() != version) {
@@ -270,7 +274,7 @@ final class ModelChecker {
                 .isEqualTo(expected.size() - 1);
         int partitionId = expected.getFirst().partitionId();
         if (model.hasExpired(partitionId)) {
-            assertThat(reader.lifeStart(streamId, key))
+            assertThat(reader.generationStart(streamId, key, Long.MAX_VALUE))
                     .as("generation start of %s", streamId)
                     .isEqualTo(model.generationStartOf(partitionId, streamId));
         }
@@ -429,7 +433,7 @@ final class ModelChecker {
         assertThat(refusal).as("scan of corrupt partition %d", partitionId).isNotNull();
         assertThat(refusal).hasMessageContaining("partition " + partitionId + " is offline");
         List<StoredEvent> before = new ArrayList<>();
-        EventReader reader = store.reader();
+        EventReader reader = store.engine().reader();
         try {
             reader.scanPartition(
                     partitionId,
@@ -463,7 +467,9 @@ final class ModelChecker {
     }
 
     private @Nullable String damageOf(int partitionId) {
-        return store.bucket(store.partitioning().bucketOf(partitionId)).damageOf(partitionId);
+        return store.engine()
+                .bucket(store.partitioning().bucketOf(partitionId))
+                .damageOf(partitionId);
     }
 
     private static void requirePrefix(

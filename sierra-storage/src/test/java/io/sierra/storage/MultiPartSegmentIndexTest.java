@@ -4,133 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.bucket.DamageListener;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.CorruptionListener;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector;
-import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.repair.RepairPlan;
-import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.stats.StatsReader;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests segments that are indexed in several parts, under kills, corruption and a full disk. */
 @SystemTest
-final class MultiPartSegmentIndexTest {
-    private static final int PART_EVENTS = 10;
-    private static final int PARTS = 8;
-    private static final int SEGMENT_EVENTS = PART_EVENTS * PARTS;
-    private static final int MAX_STEPS = 10_000;
-    private static final String FIRST_SEGMENT = "buckets/00000/segments/0000000000";
-    private static final StoreOptions OPTIONS =
-            StoreOptions.defaults()
-                    .withPartitioning(2, 1)
-                    .withSegmentSizeBytes(64 << 20)
-                    .withIndexBytes(8 << 20)
-                    .withCacheBytes(0);
-
-    private final Map<String, Long> versions = new HashMap<>();
-    private MemoryDevice disk = new MemoryDevice();
-    private FaultyDevice device = new FaultyDevice(disk);
-    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(4);
-    private SegmentLengths lengths =
-            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, PART_EVENTS, PARTS);
-    private EventStore store;
-    private int appended;
-
-    @BeforeEach
-    void start() throws IOException {
-        start(_ -> {});
-    }
-
-    private void start(Consumer<DiskFaultInjector> trouble) throws IOException {
-        device = new FaultyDevice(disk);
-        trouble.accept(device.faults());
-        background = new ManuallySteppedExecutors(4);
-        background.neverAllocate(); // a spare file would roll the first segment early
-        store =
-                EventStore.open(
-                        device,
-                        OPTIONS,
-                        lengths,
-                        background,
-                        InstantSource.system(),
-                        disk.hashCode());
-    }
-
-    @AfterEach
-    void kill() {
-        device.faults().crashAfter(0);
-        try {
-            store.close();
-        } catch (IOException _) {
-            // expected after the crash
-        }
-        disk = disk.crashLosingAllUnsynced();
-    }
-
-    /** Appends to old and new streams, each with its exact expected version. */
-    private void append(int events) {
-        for (int i = 0; i < events; i++, appended++) {
-            String stream = "größe-" + (appended % 3 == 0 ? appended % 7 : appended);
-            AppendResult result = store.append(TestEventFactory.event(stream, "event " + appended));
-            assertThat(result).isInstanceOf(AppendResult.Appended.class);
-            versions.merge(stream, 0L, (last, _) -> last + 1);
-        }
-    }
-
-    private void appendAndSettle(int events) {
-        for (int i = 0; i < events; i++) {
-            append(1);
-            assertThat(background.settle(MAX_STEPS)).isTrue();
-        }
-    }
-
-    private void check() throws IOException {
-        for (Map.Entry<String, Long> stream : versions.entrySet()) {
-            assertThat(store.streamVersion(StreamId.of(stream.getKey())))
-                    .as(stream.getKey())
-                    .isEqualTo(stream.getValue());
-        }
-        assertThat(TestStore.payloads(store, 0).size() + TestStore.payloads(store, 1).size())
-                .isEqualTo(appended);
-    }
-
-    private IndexStatus status() {
-        return store.bucket(0).status().index();
-    }
-
-    /** Returns the offset of a text in the first segment. */
-    private int offsetOf(String payload) throws IOException {
-        byte[] bytes = AtomicFile.read(disk, TestStore.dataFile(0));
-        return new String(bytes, StandardCharsets.ISO_8859_1).indexOf(payload);
-    }
-
+final class MultiPartSegmentIndexTest extends MultiPartSegmentIndexTestBase {
     @Test
     void indexParts_areJoinedIntoOneSegmentIndex() throws IOException {
         appendAndSettle(SEGMENT_EVENTS - 1);
@@ -200,7 +94,8 @@ final class MultiPartSegmentIndexTest {
 
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
         start();
-        assertThat(store.bucket(0).damageOf(0)).contains("shows that this segment existed");
+        assertThat(store.engine().bucket(0).damageOf(0))
+                .contains("shows that this segment existed");
     }
 
     @Test
@@ -210,8 +105,9 @@ final class MultiPartSegmentIndexTest {
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 12"), 1);
 
         start();
-        assertThat(store.recoveryFindings(0)).isEmpty();
-        assertThat(store.reader().watermark(0) + store.reader().watermark(1)).isEqualTo(appended);
+        assertThat(store.engine().recoveryFindings(0)).isEmpty();
+        assertThat(store.engine().reader().watermark(0) + store.engine().reader().watermark(1))
+                .isEqualTo(appended);
         assertThat(CheckFindingRecorder.ofScrub(disk).findings)
                 .singleElement()
                 .matches(found -> !found.losses().isEmpty());
@@ -221,52 +117,17 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void zerosBeforeTheLastBookmark_areCorruptionNotTheEndOfTheLog() throws IOException {
-        appendAndSettle(3 * PART_EVENTS + 5);
-        kill();
-        int from = offsetOf("event 25");
-        try (DeviceFile file = disk.open(TestStore.dataFile(0))) {
-            file.write(ByteBuffer.allocate(offsetOf("event 34") + 1_000 - from), from);
-            file.sync();
-        }
-
-        for (int starts = 0; starts < 2; starts++) {
-            start();
-            assertThat(store.bucket(0).damageOf(0)).isNotNull();
-            assertThat(store.bucket(0).damageOf(1)).isNotNull();
-            kill();
-        }
-        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
-
-        acceptLoss();
-        start();
-        assertThat(store.bucket(0).damageOf(0)).isNull();
-        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
-    }
-
-    @Test
-    void lostVersionRecordedInAPartialIndex_isNotReused() throws IOException {
-        appendAndSettle(3 * PART_EVENTS + 5);
-        kill();
-        disk.flipBits(TestStore.dataFile(0), offsetOf("event 13"), 1);
-
-        acceptLoss();
-        start();
-        assertThat(store.streamVersion(StreamId.of("größe-13"))).isZero();
-    }
-
-    @Test
     void corruptionFoundBeforeABookmark_isRememberedAfterARestart() throws IOException {
         appendAndSettle(3 * PART_EVENTS + 5);
         kill();
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 13"), 1);
         start(faults -> faults.failAt(DiskFaultInjector.Operation.OPEN, "part-1.stream"));
-        assertThat(store.recoveryFindings(0))
+        assertThat(store.engine().recoveryFindings(0))
                 .anyMatch(finding -> finding.contains("corruption detected"));
         kill();
 
         start();
-        assertThat(store.recoveryFindings(0)).anyMatch(found -> found.contains("offline"));
+        assertThat(store.engine().recoveryFindings(0)).anyMatch(found -> found.contains("offline"));
     }
 
     @Test
@@ -277,87 +138,29 @@ final class MultiPartSegmentIndexTest {
 
         TestStore.reindex(disk); // drops records of corruption that it did not find
         start();
-        assertThat(store.recoveryFindings(0))
+        assertThat(store.engine().recoveryFindings(0))
                 .anyMatch(finding -> finding.contains("corruption detected"));
-    }
-
-    @Test
-    void repair_discardsAnIndexPartBuiltFromCorruptData() throws IOException {
-        lengths = new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
-        kill();
-        start();
-        appendAndSettle(6_001);
-        kill();
-        int damaged = offsetOf("event 3100");
-        disk.flipBits(TestStore.dataFile(0), damaged, 1);
-        disk.flipBits(FIRST_SEGMENT + "/part-1.stream.sidx", 70_000, 1);
-        start();
-        assertThatThrownBy(this::check).isInstanceOfAny(IOException.class, AssertionError.class);
-        assertThat(status().rebuilds()).isEqualTo(1);
-        kill();
-        disk.flipBits(TestStore.dataFile(0), damaged, 1);
-
-        StoreFiles files = StoreFiles.open(disk);
-        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});
-        RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
-        start();
-        check();
-    }
-
-    @Test
-    void repair_sealedSegmentIndexedOnlyInParts_rebuildsItsIndex() throws IOException {
-        appendAndSettle(SEGMENT_EVENTS - 1);
-        Map<String, byte[]> parts = new HashMap<>();
-        for (String name : disk.list(FIRST_SEGMENT)) {
-            if (name.startsWith("part-")) {
-                parts.put(name, AtomicFile.read(disk, FIRST_SEGMENT + "/" + name));
-            }
-        }
-        appendAndSettle(SEGMENT_EVENTS + 3 * PART_EVENTS);
-        kill();
-        TestStore.reindex(disk); // splits the merged index into one per segment
-        // A crash can leave the first segment in parts although the second has its index.
-        for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {
-            disk.delete(FIRST_SEGMENT + "/" + name);
-        }
-        for (Map.Entry<String, byte[]> part : parts.entrySet()) {
-            AtomicFile.write(disk, FIRST_SEGMENT + "/" + part.getKey(), part.getValue());
-        }
-        byte[] third = AtomicFile.read(disk, TestStore.dataFile(2));
-        int corrupt = new String(third, StandardCharsets.ISO_8859_1).indexOf("event 163");
-        disk.flipBits(TestStore.dataFile(2), corrupt, 1);
-
-        acceptLoss();
-
-        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
-        assertThat(disk.exists(FIRST_SEGMENT + "/stream.sidx")).isTrue();
     }
 
     @Test
     void corruptionBeforeTheLastBookmark_isReportedByARead() throws IOException {
         appendAndSettle(3 * PART_EVENTS + 5);
         List<Long> reported = new ArrayList<>();
-        store.onDamage(
-                new DamageListener() {
-                    @Override
-                    public void onPartitionFailed(int partitionId) {}
+        store.engine()
+                .onDamage(
+                        new CorruptionListener() {
+                            @Override
+                            public void onPartitionFailed(int partitionId) {}
 
-                    @Override
-                    public void onDamagedFrame(int bucketId, long frameLocation) {
-                        reported.add(frameLocation);
-                    }
-                });
+                            @Override
+                            public void onDamagedFrame(int bucketId, long frameLocation) {
+                                reported.add(frameLocation);
+                            }
+                        });
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 13"), 1);
 
         assertThatThrownBy(this::check).isInstanceOf(IOException.class);
         assertThat(reported).hasSize(1);
-    }
-
-    private void acceptLoss() throws IOException {
-        StoreFiles files = StoreFiles.open(disk);
-        Instant now = Instant.ofEpochSecond(1);
-        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
-        RepairRun.carryOut(files, plan, now, _ -> {});
     }
 
     @Test
@@ -369,7 +172,7 @@ final class MultiPartSegmentIndexTest {
                 TestStore.dataFile(0), offsetOf("event 12"), 1); // would reveal a needless read
 
         start();
-        assertThat(store.recoveryFindings(0)).isEmpty();
+        assertThat(store.engine().recoveryFindings(0)).isEmpty();
         assertThat(status().rebuilds()).isEqualTo(1);
         assertThat(status().parts()).isEqualTo(PARTS);
         disk.flipBits(TestStore.dataFile(0), offsetOf("dvent 12"), 1);
@@ -443,7 +246,7 @@ final class MultiPartSegmentIndexTest {
 
     @Test
     void corruptIndexPart_isRebuiltFromOnlyItsOwnFrames() throws IOException {
-        lengths = new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
+        lengths = new SegmentSizeThresholds(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
         kill();
         start();
         appendAndSettle(9_001);
@@ -469,12 +272,12 @@ final class MultiPartSegmentIndexTest {
         kill();
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 12"), 1);
         start();
-        assertThat(store.recoveryFindings(0)).isEmpty();
+        assertThat(store.engine().recoveryFindings(0)).isEmpty();
     }
 
     @Test
     void rebuildingALongSegmentInParts_producesIdenticalFiles() throws IOException {
-        lengths = new SegmentLengths(Long.MAX_VALUE, 0, 40_000, PARTS);
+        lengths = new SegmentSizeThresholds(Long.MAX_VALUE, 0, 40_000, PARTS);
         kill();
         start();
         for (int transaction = 0; transaction < 110; transaction++) {

@@ -5,159 +5,42 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.backup.Backup;
-import io.sierra.storage.backup.BackupListener;
-import io.sierra.storage.backup.BackupManifest;
-import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.backup.Restore;
-import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.PartitionRemoval;
-import io.sierra.storage.bucket.ReplicatedLogs;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
-import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.PartitionUnreachableException;
-import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.segment.EncodedEntry;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Removes one of two interleaved partitions from a replicated bucket. */
-final class PartitionRemovalTest {
-    private static final int KEPT = 0;
-    private static final int MOVED = 1;
-    private static final long TERM = 1_024;
+final class PartitionRemovalTest extends PartitionRemovalTestBase {
     private static final String MOUNT = "/mnt/archive";
-
-    private MemoryDevice disk = new MemoryDevice();
-    private FaultyDevice device;
-    private ManuallySteppedExecutors background;
-    private EventStore store;
-    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private long seed;
-    private final List<String> kept = new ArrayList<>();
-    private final List<String> moved = new ArrayList<>();
-
-    @BeforeEach
-    void fill() throws IOException {
-        open();
-        assertThat(logs().promise(KEPT, TERM) && logs().promise(MOVED, TERM)).isTrue();
-        logs().add(MOVED, FrameKind.CONFIGURATION, TERM, new byte[] {1, 2, 3});
-        while (bucket().status().segments() < 2) {
-            kept.add(append(KEPT, "kept-" + kept.size() + "x".repeat(8_000)));
-            moved.add(append(MOVED, "moved-" + moved.size() + "x".repeat(8_000)));
-        }
-        background.settle(500);
-    }
-
-    @AfterEach
-    void close() throws IOException {
-        store.close();
-        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
-    }
-
-    private void open() throws IOException {
-        device = new FaultyDevice(disk);
-        background = new ManuallySteppedExecutors(2);
-        store =
-                EventStore.open(
-                        device,
-                        TestOptions.smallSegments(2, 1).withEraseDelayMillis(0),
-                        SegmentLengths.DEFAULT,
-                        background,
-                        () -> now,
-                        ++seed,
-                        (_, _) -> 0);
-        store.addFeature(Features.REPLICAS);
-    }
-
-    private BucketStore bucket() {
-        return store.bucket(0);
-    }
-
-    private ReplicatedLogs logs() {
-        return bucket().replicatedLogs();
-    }
-
-    private void stage(PartitionKey key, NewEvent event) {
-        assertThat(bucket().stage(key, List.of(event), TERM, 0))
-                .isInstanceOf(AppendResult.Appended.class);
-    }
-
-    private String append(int partitionId, String payload) throws IOException {
-        stage(TestStore.key(partitionId), TestStore.event(partitionId, payload));
-        commit(partitionId);
-        return TestStore.payloads(store, partitionId).getLast();
-    }
-
-    private void commit(int partitionId) throws IOException {
-        bucket().write();
-        bucket().sync();
-        bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
-        bucket().endBatch();
-    }
-
-    /** Starts the removal, and runs its first round. */
-    private PartitionRemoval start() {
-        store.buckets().getFirst().startRemoval(Set.of(MOVED));
-        PartitionRemoval removal = Objects.requireNonNull(store.buckets().getFirst().removal());
-        step(removal);
-        return removal;
-    }
-
-    private void step(PartitionRemoval removal) {
-        var _ = removal.advance();
-        RandomGenerator order = new SplittableRandom(1);
-        boolean hasMore = true;
-        for (int i = 0; i < 200 && hasMore && device.faults().isRunning(); i++) {
-            hasMore = background.step(order);
-        }
-    }
-
-    private void finish(PartitionRemoval removal) throws IOException {
-        step(removal);
-        assertThat(removal.isDone()).isTrue();
-        assertNoTemporaryFiles();
-    }
-
-    private void assertNoTemporaryFiles() throws IOException {
-        assertThat(disk.list("buckets/00000"))
-                .noneMatch(name -> name.matches(".*(staged|obsolete)"));
-    }
 
     private void assertRemoved() throws IOException {
         assertThat(bucket().lastLogIndex(MOVED)).isZero();
-        assertThat(store.reader().watermark(MOVED)).isZero();
+        assertThat(store.engine().reader().watermark(MOVED)).isZero();
         assertThat(logs().configuration(MOVED)).isEmpty();
         assertThat(logs().promised(MOVED)).isEqualTo(TERM);
         assertThat(DiskContentSearcher.in(disk, "moved-")).isEmpty();
@@ -183,7 +66,8 @@ final class PartitionRemovalTest {
     void readWithAWatermarkFromBeforeTheRemoval_failsInsteadOfFindingNothing() throws IOException {
         finish(start());
         assertThatThrownBy(() ->
-                        store.reader()
+                        store.engine()
+                                .reader()
                                 .streamVersion(
                                         StreamId.of("stream-1"),
                                         TestStore.key(MOVED),
@@ -194,13 +78,14 @@ final class PartitionRemovalTest {
     @Test
     void hintFromBeforeTheRemoval_isNotReportedAsCorruption() throws IOException {
         StreamId stream = StreamId.of("stream-1");
-        ReadAhead ahead = store.reader().readAhead();
+        BatchReadPrefetcher ahead = store.engine().reader().readAhead();
         ahead.streamVersion(stream, TestStore.key(MOVED));
         ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(KEPT));
         ahead.fetch();
         finish(start());
         assertThatThrownBy(() ->
-                        store.reader()
+                        store.engine()
+                                .reader()
                                 .streamVersion(
                                         stream, TestStore.key(MOVED), moved.size(), ahead.hint(0)))
                 .isInstanceOf(PartitionUnreachableException.class);
@@ -222,7 +107,8 @@ final class PartitionRemovalTest {
 
         assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
         assertThat(
-                        store.reader()
+                        store.engine()
+                                .reader()
                                 .countEvents(
                                         new byte[0],
                                         EventGrouping.NONE,
@@ -315,73 +201,6 @@ final class PartitionRemovalTest {
         assertThat(DiskContentSearcher.in(disk, "kept-")).isEmpty();
     }
 
-    private void eraseKept() throws IOException {
-        EraseOrder tombstone =
-                Objects.requireNonNull(
-                        EraseOrder.of(
-                                store.reader(),
-                                KEPT,
-                                StreamId.of("stream-0"),
-                                TestStore.key(KEPT),
-                                kept.size(),
-                                0,
-                                Long.MAX_VALUE,
-                                /* id= */ null,
-                                /* user= */ null));
-        stage(tombstone.partitionKey(), tombstone.event());
-        commit(KEPT);
-    }
-
-    private BackupManifest backUp(MemoryDevice target, BackupListener listener) throws IOException {
-        now = now.plusSeconds(1);
-        try (BackupTarget backups = BackupTarget.openOrCreate(target, store.meta().storeId())) {
-            return Backup.makeNext(StoreFiles.open(disk), backups, listener, () -> now).manifest();
-        }
-    }
-
-    private static MemoryDevice restore(MemoryDevice target, BackupManifest backup)
-            throws IOException {
-        MemoryDevice restored = new MemoryDevice();
-        Restore.restore(BackupTarget.open(target), backup, restored, BackupListener.NONE);
-        assertThat(CheckFindingRecorder.ofVerify(restored).findings).isEmpty();
-        return restored;
-    }
-
-    @Test
-    void restoreFromBeforeTheRemoval_appliesLaterErasures() throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        BackupManifest before = backUp(target, BackupListener.NONE);
-        finish(start());
-        eraseKept();
-        var _ = append(KEPT, "later");
-        close();
-        open();
-        var _ = backUp(target, BackupListener.NONE);
-
-        MemoryDevice restored = restore(target, before);
-        assertThat(DiskContentSearcher.in(restored, "kept-")).isEmpty();
-        assertThat(DiskContentSearcher.in(restored, "moved-")).isNotEmpty();
-    }
-
-    @Test
-    void backupDuringTheSwap_fails_andDoesNotAffectTheNextBackup() throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        PartitionRemoval removal = start();
-        BackupListener swapping =
-                new BackupListener() {
-                    @Override
-                    public void read(long lengthBytes) {
-                        step(removal);
-                    }
-                };
-        assertThatThrownBy(() -> backUp(target, swapping))
-                .hasMessageContaining("run the backup again");
-
-        MemoryDevice restored = restore(target, backUp(target, BackupListener.NONE));
-        assertThat(DiskContentSearcher.in(restored, "kept-")).isNotEmpty();
-        assertThat(DiskContentSearcher.in(restored, "moved-")).isEmpty();
-    }
-
     @Test
     void fullDiskAtTheStart_doesNotPauseCompactionForever() throws IOException {
         disk.setUsableBytes(0);
@@ -407,11 +226,11 @@ final class PartitionRemovalTest {
         disk.mount(MOUNT, archive);
         Archiver archiver =
                 new Archiver(
-                        store,
+                        store.engine(),
                         device,
                         new ArchiveOptions(MOUNT, Duration.ZERO),
                         () -> now,
-                        Duration.ZERO);
+                        new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
         archiver.moveWhatIsDue();
         assertThat(DiskContentSearcher.in(archive, "moved-")).isNotEmpty();
         now = now.plusSeconds(1);
@@ -495,7 +314,7 @@ final class PartitionRemovalTest {
                             /* times= */ 1,
                             () -> {
                                 if (isArmed.getAndSet(false)) {
-                                    throw new UnreachableException("Too many open files");
+                                    throw new StorageUnavailableException("Too many open files");
                                 }
                             });
 

@@ -6,16 +6,16 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Generates every kind of expiry tombstone as a server would, and checks it against the model. */
-final class RandomTombstoneGenerator {
+public final class RandomTombstoneGenerator {
     private static final List<Expiry.Prefix> RULES =
             List.of(
                     new Expiry.Prefix("", List.of()),
@@ -25,13 +25,13 @@ final class RandomTombstoneGenerator {
     private final RandomGenerator random;
     private final StoreModel model;
 
-    RandomTombstoneGenerator(RandomGenerator random, StoreModel model) {
+    public RandomTombstoneGenerator(RandomGenerator random, StoreModel model) {
         this.random = random;
         this.model = model;
     }
 
     /** Returns a tombstone for a non-empty partition, or null if it would remove nothing. */
-    @Nullable NewEvent next(EventReader reader, int partitionId) throws IOException {
+    public @Nullable NewEvent next(EventReader reader, int partitionId) throws IOException {
         List<StoredEvent> events = model.eventsIn(partitionId);
         String name = events.get(random.nextInt(events.size())).streamId();
         if (name.startsWith("$") || random.nextInt(8) == 0) {
@@ -44,9 +44,9 @@ final class RandomTombstoneGenerator {
         long watermark = reader.watermark(partitionId);
         boolean isAll = random.nextInt(3) == 0;
         long before = isAll ? stream.size() : random.nextInt(stream.size() + 2);
-        EraseOrder order =
+        NewTombstone order =
                 isAll
-                        ? ExpiryOrders.trimAll(
+                        ? ExpiryTombstoneFactory.trimAll(
                                 reader,
                                 partitionId,
                                 id,
@@ -54,7 +54,7 @@ final class RandomTombstoneGenerator {
                                 watermark,
                                 /* id= */ null,
                                 /* user= */ null)
-                        : ExpiryOrders.trim(
+                        : ExpiryTombstoneFactory.trim(
                                 reader,
                                 partitionId,
                                 id,
@@ -87,6 +87,7 @@ final class RandomTombstoneGenerator {
         long end = random.nextLong(first, events + 1L);
         return end == first
                 ? null
-                : ExpiryOrders.prefix(partitionId, rule.prefix(), rule.except(), first, end);
+                : ExpiryTombstoneFactory.prefix(
+                        partitionId, rule.prefix(), rule.except(), first, end);
     }
 }

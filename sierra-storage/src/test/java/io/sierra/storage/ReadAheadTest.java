@@ -6,9 +6,10 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
-import io.sierra.storage.read.ReadAhead;
-import io.sierra.storage.read.ReadHint;
+import io.sierra.storage.read.BatchReadPrefetcher;
+import io.sierra.storage.read.PrefetchedLookup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that read-ahead hints do not change the results of reads. */
 final class ReadAheadTest {
+    private static final PrefetchedLookup NOTHING_THERE =
+            new PrefetchedLookup(true, -1, FrameLocation.NONE, false, false);
+
     private static final int PARTITIONS = 2;
     private static final int EVENTS = 40;
     private static final String PAYLOAD = "x".repeat(9_000);
@@ -40,7 +44,7 @@ final class ReadAheadTest {
         disk.close();
     }
 
-    private void announceAll(ReadAhead ahead) {
+    private void announceAll(BatchReadPrefetcher ahead) {
         ids.forEach(ahead::get);
         ahead.get(new EventId(1, 2));
         for (int id = 0; id < PARTITIONS; id++) {
@@ -58,6 +62,7 @@ final class ReadAheadTest {
             String expected = StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + i));
             List<String> found = new ArrayList<>();
             disk.store()
+                    .engine()
                     .reader()
                     .get(ids.get(i), event -> found.add(StoredEvent.of(event).payload()));
             assertThat(found).containsExactly(expected);
@@ -68,7 +73,7 @@ final class ReadAheadTest {
     }
 
     /** Repeats the reads, because state left by one fetch could affect the next. */
-    private void assertAnnouncedReadsGiveAll(ReadAhead ahead) throws IOException {
+    private void assertAnnouncedReadsGiveAll(BatchReadPrefetcher ahead) throws IOException {
         for (int round = 0; round < 3; round++) {
             announceAll(ahead);
             assertAllIsThere();
@@ -77,14 +82,14 @@ final class ReadAheadTest {
 
     @Test
     void readsAfterReadAhead_returnAllEvents() throws IOException {
-        assertAnnouncedReadsGiveAll(disk.store().reader().readAhead());
+        assertAnnouncedReadsGiveAll(disk.store().engine().reader().readAhead());
     }
 
     /** The addresses of a failed fetch must not be touched later, when they may be unmapped. */
     @Test
     void failedFetch_isIgnoredAndTheNextFetchWorks() throws IOException {
         disk.restart();
-        ReadAhead ahead = disk.store().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
         for (int nth = 1; nth <= 4; nth++) {
             disk.faults().failOnce(Operation.OPEN, nth);
             announceAll(ahead);
@@ -93,26 +98,30 @@ final class ReadAheadTest {
         assertAnnouncedReadsGiveAll(ahead);
     }
 
-    private List<String> get(EventId id, ReadHint hint) throws IOException {
+    private List<String> get(EventId id, PrefetchedLookup hint) throws IOException {
         List<String> payloads = new ArrayList<>();
-        disk.store().reader().get(id, hint, event -> payloads.add(StoredEvent.of(event).payload()));
+        disk.store()
+                .engine()
+                .reader()
+                .get(id, hint, event -> payloads.add(StoredEvent.of(event).payload()));
         return payloads;
     }
 
     private long watermark(int partitionId) {
-        return disk.store().reader().watermark(partitionId);
+        return disk.store().engine().reader().watermark(partitionId);
     }
 
-    private long version(int partitionId, long watermark, ReadHint hint) throws IOException {
+    private long version(int partitionId, long watermark, PrefetchedLookup hint)
+            throws IOException {
         StreamId stream = StreamId.of("stream-" + partitionId);
         PartitionKey key = TestStore.key(partitionId);
-        return disk.store().reader().streamVersion(stream, key, watermark, hint);
+        return disk.store().engine().reader().streamVersion(stream, key, watermark, hint);
     }
 
     @Test
     void hints_locateExistingEventsAndReportMissingEvents() throws IOException {
         EventId unknown = new EventId(1, 2);
-        ReadAhead ahead = disk.store().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
         for (int i = 0; i < 3; i++) {
             ahead.get(ids.get(i)); // repeated, to show that hints come from the last fetch
             ahead.fetch();
@@ -127,10 +136,10 @@ final class ReadAheadTest {
         assertThat(get(ids.get(7), ahead.hint(0)))
                 .containsExactly(StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + 7)));
         assertThat(version(1, watermark(1), ahead.hint(1))).isEqualTo(EVENTS / PARTITIONS - 1);
-        assertThat(ahead.hint(2)).isEqualTo(ReadHint.NOTHING_THERE);
+        assertThat(ahead.hint(2)).isEqualTo(NOTHING_THERE);
         assertThat(get(unknown, ahead.hint(2))).isEmpty();
-        assertThat(ahead.hint(3)).isEqualTo(ReadHint.NOTHING_THERE);
-        assertThat(ahead.hint(4)).as("no read was requested").isEqualTo(ReadHint.NONE);
+        assertThat(ahead.hint(3)).isEqualTo(NOTHING_THERE);
+        assertThat(ahead.hint(4)).as("no read was requested").isEqualTo(PrefetchedLookup.NONE);
     }
 
     /** A hint may be newer than an early watermark, or older than the current watermark. */
@@ -139,7 +148,7 @@ final class ReadAheadTest {
         long early = watermark(0);
         disk.append(0, PAYLOAD);
         long late = watermark(0);
-        ReadAhead ahead = disk.store().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
         ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(0));
         ahead.get(ids.get(3));
         ahead.fetch();
@@ -149,7 +158,7 @@ final class ReadAheadTest {
         disk.awaitIndexes();
         for (long watermark : List.of(early, late)) {
             assertThat(version(0, watermark, ahead.hint(0))).isEqualTo(watermark - 1);
-            assertThat(version(0, watermark, ReadHint.NONE)).isEqualTo(watermark - 1);
+            assertThat(version(0, watermark, PrefetchedLookup.NONE)).isEqualTo(watermark - 1);
         }
         assertThat(get(ids.get(3), ahead.hint(1))).hasSize(1);
     }
@@ -184,12 +193,12 @@ final class ReadAheadTest {
     }
 
     private long version(StreamId stream, PartitionKey key, long watermark) throws IOException {
-        return disk.store().reader().streamVersion(stream, key, watermark);
+        return disk.store().engine().reader().streamVersion(stream, key, watermark);
     }
 
     @Test
     void hintForAnotherEvent_isIgnored() throws IOException {
-        ReadAhead ahead = disk.store().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
         ahead.get(ids.get(3));
         ahead.fetch();
         assertThat(get(ids.get(4), ahead.hint(0)))
@@ -199,13 +208,13 @@ final class ReadAheadTest {
     @Test
     void readAheadOfAnOfflinePartition_isHarmless() throws IOException {
         disk.bucket().failPartition(0, "broken by a test");
-        announceAll(disk.store().reader().readAhead());
+        announceAll(disk.store().engine().reader().readAhead());
         assertThat(disk.payloads(1)).hasSize(EVENTS / PARTITIONS);
     }
 
     @Test
     void readAheadOnAClosedStore_isHarmless() throws IOException {
-        ReadAhead ahead = disk.store().reader().readAhead();
+        BatchReadPrefetcher ahead = disk.store().engine().reader().readAhead();
         disk.shutDown();
         announceAll(ahead);
         disk.start();

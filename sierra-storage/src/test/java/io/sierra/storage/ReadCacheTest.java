@@ -8,11 +8,11 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.WouldBlockException;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TestScale;
@@ -36,7 +36,7 @@ final class ReadCacheTest {
     private static final ScanRange ALL = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false);
 
     private final DeletionFixture disk = new DeletionFixture(new MemoryDevice());
-    private final EventReader files = disk.store.reader();
+    private final EventReader files = disk.store.engine().reader();
     private int hits;
 
     private interface Query {
@@ -87,7 +87,7 @@ final class ReadCacheTest {
                 hits++;
             }
             return cached != null;
-        } catch (ElsewhereException _) {
+        } catch (WouldBlockException _) {
             return false;
         }
     }
@@ -106,10 +106,10 @@ final class ReadCacheTest {
         disk.fill(3);
         assertThat(loadThreeTimes()).endsWith(true);
 
-        disk.store.readCacheBudget().displace(1L << 50);
+        disk.store.engine().readCacheBudget().displace(1L << 50);
         assertThat(loadThreeTimes()).containsOnly(false);
         disk.append(NAME);
-        disk.store.readCacheBudget().displace(-(1L << 50));
+        disk.store.engine().readCacheBudget().displace(-(1L << 50));
 
         assertThat(loadThreeTimes()).containsExactly(false, false, true);
     }
@@ -194,7 +194,7 @@ final class ReadCacheTest {
 
     @Test
     void keepsOtherStreamsIfAStreamIsLargerThanTheCache() throws IOException {
-        disk.store.setReadCacheBytes(16 << 10);
+        disk.store.engine().setReadCacheBytes(16 << 10);
         disk.fill(3);
         assertThat(loadThreeTimes()).endsWith(true);
         for (int i = 0; i < 200; i++) {
@@ -255,7 +255,7 @@ final class ReadCacheTest {
         EventReader cached = files.cached(stream, key, end);
         switch (random.nextInt(6)) {
             case 0 -> compare(cached, reader -> reader.streamVersion(stream, key, end));
-            case 1 -> compare(cached, reader -> reader.lifeStart(stream, key, end));
+            case 1 -> compare(cached, reader -> reader.generationStart(stream, key, end));
             case 2 -> {
                 if (!ids.isEmpty()) {
                     EventId id = ids.get(Math.max(0, ids.size() - 1 - random.nextInt(3)));
@@ -274,7 +274,7 @@ final class ReadCacheTest {
     void neverMissesAnEventThatIsCommittedDuringAFill() throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
         try (EventStore store = EventStore.open(new MemoryDevice(), options)) {
-            EventReader reader = store.reader();
+            EventReader reader = store.engine().reader();
             CompletableFuture<?> writer =
                     CompletableFuture.runAsync(() -> {
                         for (int i = 0; i < TestScale.choose(600, 3_000); i++) {
@@ -302,8 +302,8 @@ final class ReadCacheTest {
         int capacityBytes = 64 << 10;
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
         try (EventStore store = EventStore.open(new MemoryDevice(), options)) {
-            EventReader reader = store.reader();
-            store.setReadCacheBytes(capacityBytes);
+            EventReader reader = store.engine().reader();
+            store.engine().setReadCacheBytes(capacityBytes);
             List<StreamId> streams = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 StreamId stream = StreamId.of("s" + i);

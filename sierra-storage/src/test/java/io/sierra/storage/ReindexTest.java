@@ -87,8 +87,8 @@ final class ReindexTest {
             MemoryDevice left =
                     losing ? attempt.crashLosingAllUnsynced() : attempt.crashKeepingAllUnsynced();
             try (EventStore store = EventStore.open(left.copy(), disk.options())) {
-                assertThat(store.bucket(0).damageOf(0)).isNull();
-                assertThat(store.bucket(0).status().index().rebuilds()).isZero();
+                assertThat(store.engine().bucket(0).damageOf(0)).isNull();
+                assertThat(store.engine().bucket(0).status().index().rebuilds()).isZero();
             }
             assertThat(TestStore.reindex(left)).isEmpty();
             assertThat(CheckFindingRecorder.ofVerify(left).findings).isEmpty();

@@ -3,18 +3,19 @@ package io.sierra.storage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.deadline.internal.DeadlineClock;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.deadline.internal.DeadlineService;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.deadline.DeadlineClock;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineService;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.time.Instant;
@@ -48,12 +49,13 @@ final class ReplicaDeadlineTest {
 
     @BeforeEach
     void placeAnOrder() throws IOException {
-        other = EventStore.openReplica(new MemoryDevice(), OPTIONS);
-        other.bucket(0).onAppended(entriesOfOther::add);
+        other = TestStores.openReplica(new MemoryDevice(), OPTIONS);
+        other.engine().bucket(0).onAppended(entriesOfOther::add);
         open();
         order = streamIn(PARTITION);
         stage(other, OLD_TERM, order, NewEvent.of(order.toString(), "Placed", ""), record(order));
-        assertThat(store.bucket(0).replicatedLogs().append(entriesOfOther.getLast())).isTrue();
+        assertThat(store.engine().bucket(0).replicatedLogs().append(entriesOfOther.getLast()))
+                .isTrue();
         commit(PARTITION);
     }
 
@@ -89,10 +91,14 @@ final class ReplicaDeadlineTest {
         stage(store, OLD_TERM, later, NewEvent.of(later.toString(), "Placed", ""), record(later));
         commit(0);
         PartitionKey key = order.defaultPartitionKey();
-        EraseOrder tombstone =
-                EraseOrder.of(store.reader(), PARTITION, order, key, 2, 0, 0, null, null);
+        NewTombstone tombstone =
+                NewTombstone.of(
+                        store.engine().reader(), PARTITION, order, key, 2, 0, 0, null, null);
         List<NewEvent> events = List.of(Objects.requireNonNull(tombstone).event());
-        assertThat(store.bucket(0).stage(Erasure.keyOf(PARTITION), events, OLD_TERM, millis))
+        assertThat(
+                        store.engine()
+                                .bucket(0)
+                                .stage(Tombstone.keyOf(PARTITION), events, OLD_TERM, millis))
                 .isInstanceOf(AppendResult.Appended.class);
         close();
         open();
@@ -106,17 +112,16 @@ final class ReplicaDeadlineTest {
     }
 
     private void open() throws IOException {
-        store = EventStore.openReplica(disk, OPTIONS);
+        store = TestStores.openReplica(disk, OPTIONS);
         deadlines =
                 new DeadlineService(
-                        List.of(store.buckets().getFirst().deadlines()),
+                        List.of(store.engine().buckets().getFirst().deadlines()),
                         store.partitioning(),
-                        store.reader(),
+                        store.engine().reader(),
                         disk,
                         DeadlineOptions.DEFAULT.withClock(() -> Instant.ofEpochMilli(millis)),
                         DeadlineClock.Peers.NONE,
-                        /* isClusterUpgraded= */ () -> true,
-                        store.readCacheBudget());
+                        store.engine().readCacheBudget());
         nanos = System.nanoTime();
     }
 
@@ -142,12 +147,12 @@ final class ReplicaDeadlineTest {
 
     private void stage(EventStore target, long term, StreamId stream, NewEvent... events) {
         PartitionKey key = stream.defaultPartitionKey();
-        assertThat(target.bucket(0).stage(key, List.of(events), term, millis))
+        assertThat(target.engine().bucket(0).stage(key, List.of(events), term, millis))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
     private void commit(int partitionId) throws IOException {
-        BucketStore bucket = store.bucket(0);
+        BucketStore bucket = store.engine().bucket(0);
         bucket.write();
         bucket.sync();
         bucket.drainStaged((_, _) -> {});
@@ -158,9 +163,10 @@ final class ReplicaDeadlineTest {
     /** Lets the other node lead for a term, without the uncommitted entries of this one. */
     private void replaceUncommitted() throws IOException {
         stage(other, OTHER_TERM, order, NewEvent.of("unrelated", "Happened", ""));
-        assertThat(store.bucket(0).replicatedLogs().append(entriesOfOther.getLast())).isTrue();
+        assertThat(store.engine().bucket(0).replicatedLogs().append(entriesOfOther.getLast()))
+                .isTrue();
         commit(PARTITION);
-        store.bucket(0).forgetAppends(PARTITION);
+        store.engine().bucket(0).forgetAppends(PARTITION);
     }
 
     private void runUntil(long term, BooleanSupplier condition) {
@@ -168,7 +174,10 @@ final class ReplicaDeadlineTest {
         do {
             assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
             nanos += 1_000_000;
-            var _ = store.bucket(0).fireDeadlines(nanos, _ -> leader);
+            var _ =
+                    store.engine()
+                            .bucket(0)
+                            .fireDeadlines(nanos, _ -> leader, TimeSlice.unlimited());
         } while (!condition.getAsBoolean());
     }
 

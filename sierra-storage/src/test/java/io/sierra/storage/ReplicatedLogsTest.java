@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.HistoryReader;
+import io.sierra.storage.bucket.ReplicaCatchUpReader;
 import io.sierra.storage.bucket.ReplicatedLogs;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
@@ -47,10 +48,10 @@ final class ReplicatedLogsTest {
 
         private EventStore open() {
             try {
-                return EventStore.open(
+                return TestStores.open(
                         device,
                         OPTIONS,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         BackgroundExecutors.threads(),
                         InstantSource.system(),
                         /* seed= */ 1,
@@ -61,7 +62,7 @@ final class ReplicatedLogsTest {
         }
 
         BucketStore bucket() {
-            return store.bucket(0);
+            return store.engine().bucket(0);
         }
 
         ReplicatedLogs logs() {
@@ -298,9 +299,9 @@ final class ReplicatedLogsTest {
     /** Scans until the entry can be read quickly. Returns the number of steps. */
     private static int search(Replica replica, long logIndex) {
         int steps = 0;
-        for (; !replica.logs().isAtHand(PARTITION, logIndex); steps++) {
-            assertThat(replica.logs().isSearching()).isTrue();
-            replica.logs().search();
+        for (; !replica.logs().history().isLocated(PARTITION, logIndex); steps++) {
+            assertThat(replica.logs().history().isScanning()).isTrue();
+            var _ = replica.logs().history().poll();
         }
         return steps;
     }
@@ -312,7 +313,7 @@ final class ReplicatedLogsTest {
             leader.confirmAll();
         }
         assertThat(search(leader, 1)).isBetween(7, 9);
-        assertThat(leader.logs().isSearching()).isFalse();
+        assertThat(leader.logs().history().isScanning()).isFalse();
         assertThat(search(leader, 2)).isZero();
         assertThat(leader.logs().read(PARTITION, 2, 0))
                 .extracting(EncodedEntry::logIndex)
@@ -332,7 +333,7 @@ final class ReplicatedLogsTest {
     void history_isReadInTheBackground_andSentFromMemory() throws Exception {
         fillSegments(4);
         Semaphore results = new Semaphore(0);
-        HistoryReader history = leader.logs().history();
+        ReplicaCatchUpReader history = leader.logs().history();
         history.start(/* cacheBytes= */ 1 << 20, results::release);
         Thread bucketThread = Thread.currentThread();
         int[] ownReads = {0};
@@ -368,7 +369,7 @@ final class ReplicatedLogsTest {
     }
 
     private static void load(Replica replica, long logIndex) {
-        HistoryReader history = replica.logs().history();
+        ReplicaCatchUpReader history = replica.logs().history();
         while (!history.isLoaded(PARTITION, logIndex)) {
             assertThat(history.needsPoll()).isTrue();
             history.poll();
@@ -394,7 +395,7 @@ final class ReplicatedLogsTest {
     void scanThatNoReplicaAwaits_yieldsToAnotherSegment() throws IOException {
         fillSegments(6);
         load(leader, 1);
-        assertThat(leader.logs().isSearching()).as("scans the second segment").isTrue();
+        assertThat(leader.logs().history().isScanning()).as("scans the second segment").isTrue();
 
         assertThat(search(leader, leader.bucket().lastLogIndex(PARTITION) - 10)).isLessThan(11);
     }
@@ -402,7 +403,7 @@ final class ReplicatedLogsTest {
     @Test
     void historyThatNoReplicaTakes_isEvicted() throws IOException {
         fillSegments(2);
-        HistoryReader history = leader.logs().history();
+        ReplicaCatchUpReader history = leader.logs().history();
         load(leader, 1);
 
         history.evictUnused();
@@ -521,7 +522,13 @@ final class ReplicatedLogsTest {
     void append_withTooManyUncommittedEntries_isCountedAsBackPressure() throws IOException {
         follower.fillUncommittedLimit();
 
-        assertThat(follower.store.buckets().getFirst().backPressure().get(Cause.UNCOMMITTED))
+        assertThat(
+                        follower.store
+                                .engine()
+                                .buckets()
+                                .getFirst()
+                                .backPressure()
+                                .get(Cause.UNCOMMITTED))
                 .isEqualTo(1);
     }
 

@@ -3,13 +3,14 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.archive.internal.RestoreDrillGuard;
-import io.sierra.storage.backup.internal.IdFile;
-import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
-import io.sierra.storage.internal.CloneId;
+import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.bucket.ArchiveOwnerFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.CloneId;
+import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,7 @@ final class RestoreDrillTest {
     @Test
     void markedStore_writesNothingToColdStorage() throws IOException {
         try (ArchiveFixture cold = new ArchiveFixture(Duration.ZERO)) {
-            RestoreDrillGuard.mark(cold.disk);
+            RestoreDrillArchiveGuard.mark(cold.disk);
 
             assertThat(cold.runArchiver().problem()).contains("restore drill");
             assertThat(cold.archive.list("")).containsExactly(Archiver.MARKER);
@@ -37,10 +38,10 @@ final class RestoreDrillTest {
     @Test
     void promotionByAnotherMember_needsNoRestart() throws IOException {
         try (ArchiveFixture cold = new ArchiveFixture(Duration.ZERO)) {
-            RestoreDrillGuard.mark(cold.disk);
+            RestoreDrillArchiveGuard.mark(cold.disk);
             assertThat(cold.runArchiver().archivedSegments()).isZero();
 
-            RestoreDrillGuard.unmark(cold.disk);
+            RestoreDrillArchiveGuard.unmark(cold.disk);
 
             assertThat(cold.runArchiver().archivedSegments()).isEqualTo(2);
         }
@@ -58,13 +59,14 @@ final class RestoreDrillTest {
                     archive,
                     id + "-0/" + ArchiveOwnerFile.NAME,
                     TestEventFactory.utf8(original.identityOf("buckets") + "\n"));
-            assertThat(RestoreDrillGuard.objection(copy, id, archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.objection(copy, id, archive)).isEmpty();
 
             original.lock();
 
-            assertThat(RestoreDrillGuard.objection(copy, id, archive)).contains("is a copy of");
-            assertThat(RestoreDrillGuard.objection(original, id, archive)).isEmpty();
-            assertThat(RestoreDrillGuard.objection(copy, new UUID(3, 4), archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.objection(copy, id, archive))
+                    .contains("is a copy of");
+            assertThat(RestoreDrillArchiveGuard.objection(original, id, archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.objection(copy, new UUID(3, 4), archive)).isEmpty();
         }
     }
 
@@ -74,7 +76,7 @@ final class RestoreDrillTest {
                 Device owner = FileDevice.open(home.resolve("owner"));
                 Device other = FileDevice.open(home.resolve("other"));
                 Device archive = FileDevice.open(home.resolve("archive"))) {
-            UUID id = running.meta().storeId();
+            UUID id = running.engine().meta().storeId();
             UUID ofReplacedDisk = new UUID(1, 2);
             for (UUID stored : List.of(id, ofReplacedDisk)) {
                 archive.createDirectories(stored + "-0");
@@ -83,21 +85,26 @@ final class RestoreDrillTest {
                         stored + "-0/" + ArchiveOwnerFile.NAME,
                         TestEventFactory.utf8(owner.identityOf("buckets") + "\n"));
             }
-            assertThat(RestoreDrillGuard.objection(other, ofReplacedDisk, archive)).isEmpty();
+            assertThat(RestoreDrillArchiveGuard.objection(other, ofReplacedDisk, archive))
+                    .isEmpty();
 
-            IdFile.CLONE.create(owner);
-            assertThat(RestoreDrillGuard.objection(other, id, archive)).as("the donor").isEmpty();
-            assertThat(RestoreDrillGuard.objection(other, MetaFile.storeIdOfEvents(id), archive))
+            HistoryIdFile.CLONE.create(owner);
+            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
+                    .as("the donor")
+                    .isEmpty();
+            assertThat(
+                            RestoreDrillArchiveGuard.objection(
+                                    other, StoreMetadata.storeIdOfEvents(id), archive))
                     .as("restored from a network backup")
                     .contains("is a copy of");
 
-            IdFile.CLONE.create(other);
-            assertThat(RestoreDrillGuard.objection(other, id, archive))
+            HistoryIdFile.CLONE.create(other);
+            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
                     .as("another clone")
                     .isEmpty();
 
             CloneId.ofStore(owner).writeToStore(other);
-            assertThat(RestoreDrillGuard.objection(other, id, archive))
+            assertThat(RestoreDrillArchiveGuard.objection(other, id, archive))
                     .as("restored from a file backup")
                     .contains("is a copy of");
         }

@@ -3,9 +3,9 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +16,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Computes the events that a partition must have after an older backup is restored. */
-final class RestoreModel {
+public final class RestoreModel {
     private static final Pattern SNAPSHOT =
             Pattern.compile("\\{\"event_version\":\"(\\d+)\",\"stream_version\":\"(\\d+)\"}");
 
-    private record Tombstone(Erasure erasure, PartitionKey key, boolean isLater, boolean isByAge) {
+    private record ModelTombstone(
+            Tombstone erasure, PartitionKey key, boolean isLater, boolean isByAge) {
         boolean isConditional() {
             return isLater
                     && erasure.expiry() instanceof Expiry.Trim trim
@@ -32,7 +33,7 @@ final class RestoreModel {
     private final StoreModel model;
     private final List<StoredEvent> inBackup;
     private final List<StoredEvent> later;
-    private final List<Tombstone> tombstones = new ArrayList<>();
+    private final List<ModelTombstone> tombstones = new ArrayList<>();
 
     /**
      * Reads the partition's tombstones.
@@ -40,7 +41,7 @@ final class RestoreModel {
      * @param original the store as of its last backup
      * @param end exclusive end of the partition in the restored backup
      */
-    RestoreModel(StoreModel model, EventStore original, int partitionId, int end)
+    public RestoreModel(StoreModel model, EventStore original, int partitionId, int end)
             throws IOException {
         List<StoredEvent> all = model.eventsIn(partitionId);
         this.model = model;
@@ -53,7 +54,7 @@ final class RestoreModel {
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 event -> {
-                    if (StoredEvent.of(event).streamId().equals(Erasure.STREAM.toString())) {
+                    if (StoredEvent.of(event).streamId().equals(Tombstone.STREAM.toString())) {
                         byte[] payload = new byte[event.payloadLengthBytes()];
                         event.copyPayload(payload, 0);
                         payloads.put(event.partitionSequence(), payload);
@@ -66,25 +67,25 @@ final class RestoreModel {
     }
 
     private void add(int partitionId, byte[] payload, boolean isLater) throws IOException {
-        Erasure erasure = Erasure.parse(partitionId, 0, 0, 0, payload);
+        Tombstone erasure = Tombstone.parse(partitionId, 0, 0, 0, payload);
         if (erasure != null && erasure.expiry() != null) {
             PartitionKey key =
                     erasure.expiry() instanceof Expiry.Trim
-                            ? Erasure.keyIn(payload)
-                            : Erasure.keyOf(partitionId);
+                            ? Tombstone.keyIn(payload)
+                            : Tombstone.keyOf(partitionId);
             tombstones.add(
-                    new Tombstone(
+                    new ModelTombstone(
                             erasure, key, isLater, TrimTombstoneMetadata.parse(payload).isByAge()));
         }
     }
 
-    static String snapshotMetadata(int kind, long coveredVersion) {
+    public static String snapshotMetadata(int kind, long coveredVersion) {
         return "{\"event_version\":\"%d\",\"stream_version\":\"%d\"}"
                 .formatted(kind, coveredVersion);
     }
 
     /** Checks the events of the restored partition, up to the end of the backup. */
-    void check(List<StoredEvent> found) {
+    public void check(List<StoredEvent> found) {
         List<StoredEvent> allowed = where(inBackup, event -> !mustBeGone(event));
         List<StoredEvent> expected = new ArrayList<>(allowed);
         for (String name : allowed.stream().map(StoredEvent::streamId).distinct().toList()) {
@@ -104,8 +105,8 @@ final class RestoreModel {
                 .anyMatch(tombstone -> !tombstone.isConditional() && removes(tombstone, event));
     }
 
-    private boolean removes(Tombstone tombstone, StoredEvent event) {
-        Erasure erasure = tombstone.erasure;
+    private boolean removes(ModelTombstone tombstone, StoredEvent event) {
+        Tombstone erasure = tombstone.erasure;
         if (!tombstone.isLater || erasure.expiry() instanceof Expiry.Prefix) {
             return StoreModel.expires(erasure, event);
         }
@@ -132,7 +133,7 @@ final class RestoreModel {
         StoredEvent last = stream.getLast();
         List<Long> trims =
                 tombstones.stream()
-                        .filter(Tombstone::isConditional)
+                        .filter(ModelTombstone::isConditional)
                         .filter(trim -> trim.erasure.streamId().toString().equals(last.streamId()))
                         .filter(trim -> trim.key.equals(last.partitionKey()))
                         .map(trim -> trim.erasure.lastVersion() + 1)

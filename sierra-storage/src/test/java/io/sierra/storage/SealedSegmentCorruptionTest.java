@@ -119,7 +119,7 @@ final class SealedSegmentCorruptionTest {
                 .isInstanceOfSatisfying(
                         PartitionFailedException.class,
                         failed -> assertThat(failed.partitionId()).isZero());
-        assertThatThrownBy(() -> disk.store().reader().get(lostOne, _ -> true))
+        assertThatThrownBy(() -> disk.store().engine().reader().get(lostOne, _ -> true))
                 .isInstanceOf(PartitionFailedException.class);
     }
 
@@ -173,6 +173,7 @@ final class SealedSegmentCorruptionTest {
         disk.start();
         assertThatThrownBy(() ->
                         disk.store()
+                                .engine()
                                 .reader()
                                 .scanStream(
                                         StreamId.of("stream-0"),

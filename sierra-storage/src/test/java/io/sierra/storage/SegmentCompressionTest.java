@@ -1,5 +1,6 @@
 package io.sierra.storage;
 
+import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
 import static io.sierra.storage.CompressionFixture.FIRST;
 import static io.sierra.storage.CompressionFixture.PERSON;
 import static io.sierra.storage.CompressionFixture.SECRET;
@@ -13,11 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.backup.Backup;
-import io.sierra.storage.backup.BackupListener;
-import io.sierra.storage.backup.BackupManifest;
-import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.backup.Restore;
+import io.sierra.storage.bucket.CompressionStatus;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.SegmentCompressor;
 import io.sierra.storage.check.SegmentFile;
@@ -25,22 +22,18 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.WritePace;
-import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.internal.FrameLayout;
-import io.sierra.storage.io.internal.ZstdDictionary;
+import io.sierra.storage.io.ZstdDictionary;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StoredBytes;
-import io.sierra.storage.repair.MetaPatcher;
-import io.sierra.storage.repair.RepairPlan;
-import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
@@ -51,46 +44,26 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class SegmentCompressionTest {
-    private static final MemoryDevice PLAIN = new MemoryDevice();
-    private static final List<String> PAYLOADS = new ArrayList<>();
-    private static MemoryDevice compressed = PLAIN;
-
-    @BeforeAll
-    static void createStores() throws IOException {
-        try (CompressionFixture fixture = new CompressionFixture(PLAIN)) {
-            fixture.fill();
-            PAYLOADS.addAll(fixture.payloads());
-        }
-        compressed = PLAIN.copy();
-        try (CompressionFixture fixture = new CompressionFixture(compressed)) {
-            assertThat(fixture.compress().compressedSegments()).isOne();
-        }
-    }
-
+final class SegmentCompressionTest extends SegmentCompressionTestBase {
     @Test
     void compression_keepsEveryByte_andLeavesTheNewestSealedSegmentPlain() throws IOException {
         byte[] decoded = AtomicFile.read(compressed, FIRST);
         assertThat(decoded).isEqualTo(Arrays.copyOf(storedBytes(PLAIN), decoded.length));
         assertThat(storedBytes(compressed)).hasSizeLessThan(decoded.length / 3);
         assertThat(isCompressed(compressed, 1)).isFalse();
-        BackupSimulator.assertVerifies(compressed.copy());
+        assertVerifies(compressed.copy());
         try (CompressionFixture fixture = new CompressionFixture(compressed.copy())) {
             fixture.store.setSegmentCodec(SegmentCodec.NONE);
             assertThat(fixture.payloads()).isEqualTo(PAYLOADS);
@@ -103,15 +76,6 @@ final class SegmentCompressionTest {
                                     decoded.length - FrameReader.HEADER_BYTES,
                                     0,
                                     ""));
-        }
-    }
-
-    @Test
-    void compression_waitsForTheClusterToAgree() throws IOException {
-        try (CompressionFixture fixture = new CompressionFixture(PLAIN.copy())) {
-            fixture.store.setSegmentCodec(SegmentCodec.ZSTD, () -> false);
-            assertThat(fixture.compress()).isEqualTo(new CompressionStatus(0, 0, 0, 1, ""));
-            assertThat(fixture.store.features()).doesNotContain(Features.COMPRESSED);
         }
     }
 
@@ -142,7 +106,7 @@ final class SegmentCompressionTest {
     void erasure_deletesTheFileOfAFailedCompression() throws IOException {
         FaultyDevice device = new FaultyDevice(PLAIN.copy());
         try (CompressionFixture fixture = new CompressionFixture(device)) {
-            fixture.store.addFeature(Features.COMPRESSED);
+            fixture.store.engine().addFeature(FormatFeatures.COMPRESSED);
             device.faults().failOnce(Operation.RENAME, 1);
             device.faults().failOnce(Operation.DELETE, 2);
             assertThat(fixture.compress().problem()).contains("segment 0 of bucket 0");
@@ -160,7 +124,7 @@ final class SegmentCompressionTest {
         MemoryDevice disk = compressed.copy();
         disk.flipBits(FIRST, 50_000, 1);
         try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            fixture.store.addFeature(Features.REPLICAS);
+            fixture.store.engine().addFeature(FormatFeatures.REPLICAS);
             fixture.append("other", "secret");
             fixture.store.erase(StreamId.of("other"), 0, 0);
             fixture.maintain();
@@ -208,39 +172,8 @@ final class SegmentCompressionTest {
     }
 
     private static boolean isGone(CompressionFixture fixture, long offset) throws IOException {
-        try (FrameCursor cursor = fixture.store.bucket(0).reader().cursor()) {
+        try (FrameCursor cursor = fixture.store.engine().bucket(0).reader().cursor()) {
             return cursor.moveToUnlessGone(FrameLocation.pack(0, offset)) == null;
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void undecodableRecords_areCorruption_andAreRepairedFromAPlainBackup(boolean isTruncated)
-            throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        var _ = backUp(PLAIN, target);
-        MemoryDevice disk = compressed.copy();
-        if (isTruncated) {
-            disk.open(FIRST).setSize(8_192);
-        } else {
-            overwrite(disk, 8_192, new byte[4_096]);
-        }
-        try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            assertThatThrownBy(fixture::payloads)
-                    .isInstanceOf(IOException.class)
-                    .hasMessageContaining("corrupt");
-        }
-        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
-
-        try (BackupTarget backups = BackupTarget.open(target);
-                StoreFiles files = StoreFiles.open(disk)) {
-            RepairPlan plan =
-                    RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
-            RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
-        }
-        try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            assertThat(fixture.compress().compressedSegments()).isOne();
-            assertThat(fixture.payloads()).isEqualTo(PAYLOADS);
         }
     }
 
@@ -257,96 +190,9 @@ final class SegmentCompressionTest {
                     .singleElement()
                     .asString()
                     .contains("one copy");
-            fixture.store.bucket(0).compressor().rewrite(0, () -> false);
+            fixture.store.engine().bucket(0).compressor().rewrite(0, () -> false);
             assertThat(storedBytes(disk)).isEqualTo(storedBytes(compressed));
             assertThat(CheckFindingRecorder.ofScrub(disk).notes).isEmpty();
-        }
-    }
-
-    @Test
-    void backup_doesNotCopyASegmentAgainAfterItsCompression() throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        BackupManifest first = backUp(PLAIN, target);
-        BackupManifest second = backUp(compressed, target);
-        assertThat(second.segments().getFirst()).isEqualTo(first.segments().getFirst());
-    }
-
-    @Test
-    void backupAndRestore_keepTheCompressedBytes() throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        BackupManifest backup = backUp(compressed, target);
-        MemoryDevice restored = new MemoryDevice();
-        try (BackupTarget backups = BackupTarget.open(target)) {
-            assertThat(Restore.restore(backups, backup, restored, BackupListener.NONE)).isEmpty();
-        }
-        assertThat(storedBytes(restored)).isEqualTo(storedBytes(compressed));
-        BackupSimulator.assertVerifies(restored);
-    }
-
-    @Test
-    void repair_findsNothingInAnIntactStore_andRestoresRecordsFromACompressedBackup()
-            throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        var _ = backUp(compressed, target);
-        MemoryDevice disk = compressed.copy();
-        try (BackupTarget backups = BackupTarget.open(target);
-                StoreFiles files = StoreFiles.open(disk)) {
-            assertThat(
-                            RepairPlanner.plan(
-                                            files, Optional.of(backups), Optional.empty(), _ -> {})
-                                    .isEmpty())
-                    .isTrue();
-
-            overwrite(disk, 8_192, new byte[4_096]);
-            RepairPlan plan =
-                    RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
-            assertThat(plan.segments()).hasSize(1);
-            assertThat(plan.lost()).isEmpty();
-            RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
-        }
-        BackupSimulator.assertVerifies(disk.copy());
-        try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            assertThat(fixture.payloads()).isEqualTo(PAYLOADS);
-        }
-    }
-
-    @Test
-    void metaFileFromAnOlderBackup_regainsTheFeature() throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        var _ = backUp(PLAIN, target);
-        MemoryDevice disk = compressed.copy();
-        disk.delete(MetaFile.PATH);
-        try (BackupTarget backups = BackupTarget.open(target);
-                StoreFiles files = MetaPatcher.open(disk, backups)) {
-            assertThat(files.meta().features()).contains(Features.COMPRESSED);
-        }
-    }
-
-    @Test
-    void restore_appliesALaterErasureToTheDictionary_andKeepsTheSegmentCompressed()
-            throws IOException {
-        MemoryDevice target = new MemoryDevice();
-        MemoryDevice disk = compressed.copy();
-        BackupManifest older = backUp(disk, target);
-        try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            fixture.store.erase(PERSON, 0, Long.MAX_VALUE);
-        }
-        var _ = backUp(disk, target);
-        MemoryDevice restored = new MemoryDevice();
-        try (BackupTarget backups = BackupTarget.open(target)) {
-            assertThat(Restore.restore(backups, older, restored, BackupListener.NONE)).isEmpty();
-        }
-        assertThat(DiskContentSearcher.in(restored, "Muster")).isEmpty();
-        assertThat(isCompressed(restored, 0)).isTrue();
-        BackupSimulator.assertVerifies(restored);
-    }
-
-    private static BackupManifest backUp(MemoryDevice disk, MemoryDevice target)
-            throws IOException {
-        try (StoreFiles files = StoreFiles.open(disk.copy());
-                BackupTarget backups = BackupTarget.openOrCreate(target, files.meta().storeId())) {
-            return Backup.make(files, backups, BackupListener.NONE, InstantSource.system())
-                    .manifest();
         }
     }
 
@@ -381,7 +227,7 @@ final class SegmentCompressionTest {
         MemoryDevice disk = PLAIN.copy();
         FaultyDevice device = new FaultyDevice(disk);
         try (CompressionFixture fixture = new CompressionFixture(device)) {
-            fixture.store.addFeature(Features.COMPRESSED);
+            fixture.store.engine().addFeature(FormatFeatures.COMPRESSED);
             device.faults()
                     .runBefore(
                             Operation.SYNC,
@@ -433,7 +279,8 @@ final class SegmentCompressionTest {
                 assertThat(fixture.device.list("buckets/00000"))
                         .noneMatch(name -> name.startsWith("compressing"));
                 if (isCompressed(fixture.device, 0)) {
-                    assertThat(fixture.store.features()).contains(Features.COMPRESSED);
+                    assertThat(fixture.store.engine().features())
+                            .contains(FormatFeatures.COMPRESSED);
                 }
             }
         }
@@ -451,7 +298,7 @@ final class SegmentCompressionTest {
             assertThat(fixture.compress()).isEqualTo(CompressionStatus.NONE);
         }
         try (CompressionFixture fixture = new CompressionFixture(disk)) {
-            assertThat(fixture.store.compressNextSegment()).isFalse();
+            assertThat(fixture.store.engine().compressNextSegment()).isFalse();
         }
         assertThat(CheckFindingRecorder.ofVerify(disk).notes).isEmpty();
         assertThat(StoreFiles.open(disk).segments(0).getFirst().indexFiles())
@@ -510,7 +357,7 @@ final class SegmentCompressionTest {
                 Device device = FileDevice.open(directory)) {
             List<String> payloads = TestStore.payloads(store, 0);
             store.setSegmentCodec(SegmentCodec.ZSTD);
-            while (store.compressionStatus().compressedSegments() == 0) {
+            while (store.engine().compressionStatus().compressedSegments() == 0) {
                 PollingSupport.pause();
             }
             assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);

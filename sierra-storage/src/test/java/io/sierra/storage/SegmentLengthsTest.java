@@ -2,7 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -15,15 +15,16 @@ final class SegmentLengthsTest {
 
     @Test
     void largeHeap_keepsTheDefaultLimits() {
-        assertThat(SegmentLengths.DEFAULT.within(1L << 40, 4)).isEqualTo(SegmentLengths.DEFAULT);
+        assertThat(SegmentSizeThresholds.DEFAULT.within(1L << 40, 4))
+                .isEqualTo(SegmentSizeThresholds.DEFAULT);
     }
 
     @Test
     void smallHeap_isDividedAmongTheIndexesOfAllBuckets() {
         long bytes = 1_000L * INDEXES * BYTES_PER_EVENT;
-        assertThat(SegmentLengths.DEFAULT.within(bytes, 1).maxEvents()).isEqualTo(1_000);
-        assertThat(SegmentLengths.DEFAULT.within(bytes, 100).maxEvents()).isEqualTo(10);
-        assertThat(SegmentLengths.DEFAULT.within(1, 100).maxEvents()).isEqualTo(1);
+        assertThat(SegmentSizeThresholds.DEFAULT.within(bytes, 1).maxEvents()).isEqualTo(1_000);
+        assertThat(SegmentSizeThresholds.DEFAULT.within(bytes, 100).maxEvents()).isEqualTo(10);
+        assertThat(SegmentSizeThresholds.DEFAULT.within(1, 100).maxEvents()).isEqualTo(1);
     }
 
     @Test
@@ -40,7 +41,7 @@ final class SegmentLengthsTest {
             assertThat(segments).isBetween(3, 6);
             for (int segment = 0; segment < segments; segment++) {
                 assertThat(disk.entries(segment))
-                        .isBetween(1, 10 * SegmentLengths.DEFAULT.maxParts());
+                        .isBetween(1, 10 * SegmentSizeThresholds.DEFAULT.maxParts());
             }
             disk.restart();
             assertThat(disk.payloads(0)).hasSize(300);

@@ -7,13 +7,13 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.internal.HeapPlan;
-import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.resources.HeapBudgetPlan;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,10 +23,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the selection index saves, what it costs, and how it recovers. */
-final class SelectionIndexTest {
+public final class SelectionIndexTest {
 
     /** Collects the sequences of all events that a scan reads. */
-    private record Visited(IndexQuery query, List<Long> sequences) implements SelectiveVisitor {
+    private record Visited(IndexQuery query, List<Long> sequences)
+            implements FilteringEventVisitor {
         @Override
         public boolean onSkipped(long first, long end) {
             return true;
@@ -66,7 +67,8 @@ final class SelectionIndexTest {
     }
 
     /** Returns the sequences of the events that a feed with a prefix reads. */
-    static List<Long> visited(EventStore store, int partitionId, String prefix) throws IOException {
+    public static List<Long> visited(EventStore store, int partitionId, String prefix)
+            throws IOException {
         Visited visited =
                 new Visited(
                         IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps(),
@@ -194,7 +196,7 @@ final class SelectionIndexTest {
     @ValueSource(longs = {4_000, 0})
     void fullHeapShare_leavesTheOldestSegmentsOnDisk_andReadsStillSkip(long shareBytes)
             throws IOException {
-        HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, shareBytes);
+        HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, shareBytes);
         try (SteppedStore fixture = new SteppedStore(1, 10)) {
             for (int i = 0; i <= 400; i++) {
                 append(fixture, i % 40 == 7 ? "invoice-1" : "order-1", "Added");
@@ -206,7 +208,7 @@ final class SelectionIndexTest {
             assertThat(visited(fixture, "invoice-")).containsExactly(expected);
             assertThat(fixture.selectionFiles()).hasSize(10);
         } finally {
-            HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
+            HeapBudgetPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
         }
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +27,7 @@ final class ShrunkenCatalogueTest {
     }
 
     private void append(NewEvent event) {
-        assertThat(fixture.store.append(Erasure.keyOf(0), List.of(event)))
+        assertThat(fixture.store.append(Tombstone.keyOf(0), List.of(event)))
                 .isInstanceOf(AppendResult.Appended.class);
         fixture.settle();
     }
@@ -40,11 +40,12 @@ final class ShrunkenCatalogueTest {
 
     private long streamsWith(String prefix) throws IOException {
         return fixture.store
+                .engine()
                 .reader()
                 .countEvents(
                         TestEventFactory.utf8(prefix),
                         EventGrouping.NONE,
-                        fixture.store.reader().watermarks(fixture.store.partitioning()))
+                        fixture.store.engine().reader().watermarks(fixture.store.partitioning()))
                 .streams();
     }
 
@@ -52,7 +53,7 @@ final class ShrunkenCatalogueTest {
     void filesOfExpiredStreams_areMergedIntoTheNextLargeFile() throws IOException {
         fillSegments("order-", 6);
         fillSegments("account-", 1);
-        append(ExpiryOrders.prefix(0, "order-", List.of(), 0, 6 * STREAMS_PER_SEGMENT));
+        append(ExpiryTombstoneFactory.prefix(0, "order-", List.of(), 0, 6 * STREAMS_PER_SEGMENT));
         assertThat(fixture.catalogFiles()).hasSize(3);
 
         fixture.compact();

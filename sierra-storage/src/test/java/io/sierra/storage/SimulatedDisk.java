@@ -35,7 +35,7 @@ public final class SimulatedDisk {
     }
 
     /** Persists all unsynced data, as the operating system eventually does. */
-    void writeBack() {
+    public void writeBack() {
         memory = memory.copy();
     }
 
@@ -120,7 +120,7 @@ public final class SimulatedDisk {
     }
 
     /** Limits the free space until {@link #heal}. */
-    void limitRoom(long bytes) {
+    public void limitRoom(long bytes) {
         trace.note("room: %d", bytes);
         setUsableBytes(bytes);
     }
@@ -132,7 +132,7 @@ public final class SimulatedDisk {
     }
 
     /** May fill the disk between the store's space check and its write. */
-    void takeRoomBeforeAWrite() {
+    public void takeRoomBeforeAWrite() {
         if (trouble == DiskFault.FULL && !memory.overwritesInPlace() && random.nextBoolean()) {
             trace.note("room: none");
             setUsableBytes(0);
@@ -146,12 +146,12 @@ public final class SimulatedDisk {
     }
 
     /** Returns true if the free space is limited enough to affect the store. */
-    boolean isShortOfSpace() {
+    public boolean isShortOfSpace() {
         return isShort;
     }
 
     /** Returns true if space was short at any time in this run. */
-    boolean wasShort() {
+    public boolean wasShort() {
         return wasShort;
     }
 

@@ -2,7 +2,6 @@ package io.sierra.storage;
 
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -42,9 +41,6 @@ public final class SimulationLauncher {
               --trace           print each step
             """;
 
-    /** The option that selects the simulation in which events expire. */
-    static final String EXPIRY = "--expiry";
-
     private static final int MOST_DESCRIBED = 20;
     private static final Duration PROGRESS_EVERY = Duration.ofSeconds(5);
     private static final Pattern RANGE = Pattern.compile("(-?\\d+)\\.\\.(-?\\d+)");
@@ -63,18 +59,6 @@ public final class SimulationLauncher {
     private SimulationLauncher(String option, Simulation simulation) {
         this.option = option;
         this.simulation = simulation;
-    }
-
-    public static void main(String[] args) throws Exception {
-        List<String> rest = new ArrayList<>(List.of(args));
-        if (rest.remove(EXPIRY)) {
-            run(
-                    EXPIRY,
-                    (seed, trace) -> StoreSimulation.of(seed, trace).withExpiry().run(),
-                    rest.toArray(String[]::new));
-        } else {
-            run("", (seed, trace) -> StoreSimulation.of(seed, trace).run(), args);
-        }
     }
 
     /** Runs a simulation and exits. {@code option} selected it; empty for the default. */

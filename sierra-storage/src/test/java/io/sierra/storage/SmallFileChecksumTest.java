@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.storage.age.ClockWatch;
-import io.sierra.storage.bucket.DamageNotes;
+import io.sierra.storage.age.ClockJumpDetector;
+import io.sierra.storage.bucket.CorruptionRecord;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.internal.ChecksummedFile;
+import io.sierra.storage.meta.ClockStateFile;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -64,25 +66,26 @@ final class SmallFileChecksumTest {
         ObjectMapper strict =
                 new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-        assertThat(strict.readValue(AtomicFile.read(disk, MetaFile.PATH), MetaFile.class))
-                .isEqualTo(MetaFile.read(disk));
+        assertThat(strict.readValue(AtomicFile.read(disk, StoreMetadata.PATH), StoreMetadata.class))
+                .isEqualTo(StoreMetadata.read(disk));
     }
 
     @Test
     void metaFile_withAnyFlippedBit_isCorrupt() throws IOException {
         forEachFlippedBit(
-                MetaFile.PATH, () -> assertThat(MetaFile.readIfUndamaged(disk)).isEmpty());
+                StoreMetadata.PATH,
+                () -> assertThat(StoreMetadata.readIfUndamaged(disk)).isEmpty());
     }
 
     @Test
     void damageNotes_withAnyFlippedBit_keepTheBucketOffline() throws IOException {
-        DamageNotes notes = DamageNotes.read(disk, 0, List.of(0));
-        notes.add(0, "a bad sector");
-        notes.save();
+        CorruptionRecord corruptionRecord = CorruptionRecord.read(disk, 0, List.of(0));
+        corruptionRecord.add(0, "a bad sector");
+        corruptionRecord.save();
 
         forEachFlippedBit(
                 "buckets/00000/damage.json",
-                () -> assertThat(DamageNotes.read(disk, 0, List.of(0)).areLost()).isTrue());
+                () -> assertThat(CorruptionRecord.read(disk, 0, List.of(0)).areLost()).isTrue());
     }
 
     @Test
@@ -99,11 +102,11 @@ final class SmallFileChecksumTest {
 
     @Test
     void clockFile_withAnyFlippedBitOrTruncated_isCorrupt() throws IOException {
-        ClockWatch.noteLook(disk, Instant.ofEpochMilli(1_798_286_400_000L), List.of(12, 11));
+        ClockJumpDetector.noteLook(disk, Instant.ofEpochMilli(1_798_286_400_000L), List.of(12, 11));
         byte[] intact = AtomicFile.read(disk, CLOCK);
-        ClockWatch.verifyFile(disk, 2);
+        ClockStateFile.verify(disk, 2);
         Check isCorrupt =
-                () -> assertThatIOException().isThrownBy(() -> ClockWatch.verifyFile(disk, 2));
+                () -> assertThatIOException().isThrownBy(() -> ClockStateFile.verify(disk, 2));
 
         forEachFlippedBit(CLOCK, isCorrupt);
         for (int length = 0; length < intact.length; length++) {
@@ -117,20 +120,21 @@ final class SmallFileChecksumTest {
     void clockFile_rewrittenByAnEarlierRelease_isAccepted() throws IOException {
         write(CLOCK, "look 1798286400000 0 12,11\ndoubt 3735928559 0,0 0,0\n");
 
-        ClockWatch.verifyFile(disk, 2);
+        ClockStateFile.verify(disk, 2);
     }
 
     @Test
     void open_storeOfAnEarlierRelease_addsTheChecksums() throws IOException {
-        MetaFile meta = MetaFile.read(disk);
-        AtomicFile.write(disk, MetaFile.PATH, ChecksummedFile.read(disk, MetaFile.PATH));
+        StoreMetadata meta = StoreMetadata.read(disk);
+        AtomicFile.write(disk, StoreMetadata.PATH, ChecksummedFile.read(disk, StoreMetadata.PATH));
         write("cluster.json", "{}");
         write("buckets/00001/erased.json", "{\"format_version\": 1, \"carried_out\": {}}\n");
 
         EventStore.open(disk, OPTIONS).close();
 
-        assertThat(MetaFile.read(disk)).isEqualTo(meta);
-        for (String path : List.of(MetaFile.PATH, "cluster.json", "buckets/00001/erased.json")) {
+        assertThat(StoreMetadata.read(disk)).isEqualTo(meta);
+        for (String path :
+                List.of(StoreMetadata.PATH, "cluster.json", "buckets/00001/erased.json")) {
             assertThat(ChecksummedFile.hasChecksum(AtomicFile.read(disk, path))).as(path).isTrue();
         }
     }

@@ -3,7 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -60,11 +60,11 @@ public final class SteppedStore implements AutoCloseable {
                                 throw e.getTargetException();
                             }
                         });
-        return EventStore.open(
+        return TestStores.open(
                 (Device) device,
                 TestOptions.smallSegments(partitions, 1)
                         .withSegmentSizeBytes(Math.max(1 << 17, 1_024L * eventsPerPart)),
-                new SegmentLengths(
+                new SegmentSizeThresholds(
                         Long.MAX_VALUE, Long.MAX_VALUE, eventsPerPart, /* maxParts= */ 4),
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
@@ -94,7 +94,7 @@ public final class SteppedStore implements AutoCloseable {
         for (int i = 0; i < 4; i++) {
             settle();
             nowMillis += StoreOptions.DEFAULT_ERASE_DELAY_MILLIS;
-            store.bucket(0).runMaintenance();
+            store.engine().bucket(0).runMaintenance();
         }
         settle();
     }

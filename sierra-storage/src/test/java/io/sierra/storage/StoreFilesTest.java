@@ -4,15 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.FrameScanner.Frame;
-import io.sierra.storage.check.Damage;
-import io.sierra.storage.check.Damage.LostFrame;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.segment.CorruptRange;
+import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -53,7 +51,7 @@ final class StoreFilesTest {
     }
 
     private record ScanResult(
-            List<Long> frames, List<Damage> damages, long end, boolean tornTail) {}
+            List<Long> frames, List<CorruptRange> damages, long end, boolean tornTail) {}
 
     private ScanResult walk(int segmentNumber) throws IOException {
         StoreFiles files = files();
@@ -62,18 +60,16 @@ final class StoreFilesTest {
 
     private static ScanResult walk(StoreFiles files, SegmentFile segment) throws IOException {
         List<Long> frames = new ArrayList<>();
-        List<Damage> damages = new ArrayList<>();
-        try (FrameScan scan = files.scan(segment)) {
-            while (true) {
-                switch (scan.next()) {
-                    case FRAME -> frames.add(scan.frame().fileOffset());
-                    case DAMAGE -> damages.add(scan.damage());
-                    case END -> {
-                        return new ScanResult(
-                                frames, damages, scan.fileOffset(), scan.hasTornTail());
-                    }
+        List<CorruptRange> damages = new ArrayList<>();
+        try (FrameWalk walk = files.walk(segment, _ -> {})) {
+            while (walk.next()) {
+                if (walk.damage() == null) {
+                    frames.add(walk.frame().fileOffset());
+                } else {
+                    damages.add(walk.damage());
                 }
             }
+            return new ScanResult(frames, damages, walk.fileOffset(), walk.hasTornTail());
         }
     }
 
@@ -138,7 +134,9 @@ final class StoreFilesTest {
                     assertThat(damage.start()).isEqualTo(lost.start());
                     assertThat(damage.end()).isEqualTo(lost.end());
                     assertThat(damage.problem()).contains("data.evts at offset " + lost.start());
-                    assertThat(damage.header()).extracting(LostFrame::partitionId).isEqualTo(1);
+                    assertThat(damage.entry())
+                            .extracting(CorruptRange.Header::partitionId)
+                            .isEqualTo(1);
                 });
         disk.start();
     }
@@ -152,7 +150,7 @@ final class StoreFilesTest {
         ScanResult walk = walk(1);
 
         assertThat(walk.frames()).isEqualTo(without(before, lost));
-        assertThat(walk.damages()).extracting(Damage::header).containsOnlyNulls().hasSize(1);
+        assertThat(walk.damages()).extracting(CorruptRange::entry).containsOnlyNulls().hasSize(1);
         disk.start();
     }
 
@@ -183,7 +181,7 @@ final class StoreFilesTest {
         }
         ScanResult walk = walk(1);
 
-        assertThat(walk.damages()).extracting(Damage::start).containsExactly(last.start());
+        assertThat(walk.damages()).extracting(CorruptRange::start).containsExactly(last.start());
         assertThat(walk.damages().getFirst().problem()).contains("was truncated");
         assertThat(walk.tornTail()).isFalse();
         disk.start();
@@ -199,7 +197,7 @@ final class StoreFilesTest {
             file.setSize(last.start() + 1);
         }
 
-        assertThat(walk(1).damages()).extracting(Damage::start).containsExactly(last.start());
+        assertThat(walk(1).damages()).extracting(CorruptRange::start).containsExactly(last.start());
         disk.start();
     }
 
@@ -225,12 +223,11 @@ final class StoreFilesTest {
         SegmentFile open = files.segments(0).getLast();
         int before = disk.frames(1).size();
         int frames = 0;
-        try (FrameScan scan = files.scan(open, false, _ -> disk.append(0, "y"))) {
-            Step step = scan.next();
-            for (; step == Step.FRAME; step = scan.next()) {
+        try (FrameWalk walk = files.walk(open, _ -> disk.append(0, "y"))) {
+            while (walk.next()) {
+                assertThat(walk.damage()).isNull();
                 frames++;
             }
-            assertThat(step).isEqualTo(Step.END);
         }
         assertThat(frames).isEqualTo(before);
         assertThat(disk.frames(1)).hasSizeGreaterThan(before);
@@ -280,15 +277,16 @@ final class StoreFilesTest {
         try (StoreFiles files = StoreFiles.open(FileDevice.open(directory))) {
             for (int bucket = 0; bucket < 4; bucket++) {
                 SegmentFile segment = files.segments(bucket).getFirst();
-                try (FrameScan cached = files.scan(segment);
-                        FrameScan uncached = files.scan(segment, true, _ -> {})) {
-                    Step step;
+                try (FrameWalk cached = files.walk(segment, _ -> {});
+                        FrameWalk uncached = files.walk(segment, /* uncached= */ true, _ -> {})) {
+                    boolean hasFrame;
                     do {
-                        step = cached.next();
-                        assertThat(uncached.next()).isEqualTo(step);
+                        hasFrame = cached.next();
+                        assertThat(uncached.next()).isEqualTo(hasFrame);
                         assertThat(uncached.fileOffset()).isEqualTo(cached.fileOffset());
-                    } while (step == Step.FRAME);
-                    assertThat(step).isEqualTo(Step.END);
+                        assertThat(cached.damage()).isNull();
+                        assertThat(uncached.damage()).isNull();
+                    } while (hasFrame);
                 }
             }
         }

@@ -12,8 +12,8 @@ import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentHeader;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * read it, and <em>rotten</em> if an acknowledged entry is corrupt. A concerned partition that was
  * seen offline stays offline, and counts as <em>lost</em>.
  */
-final class StoreModel {
+public final class StoreModel {
     /** Stands for an id that the store generated for an append that never got a result. */
     static final EventId UNKNOWN_ID = new EventId(0, 0);
 
@@ -102,13 +102,13 @@ final class StoreModel {
     /** Acknowledged events by partition, as readers must see them unless they have expired. */
     private final Map<Integer, List<StoredEvent>> stored = new TreeMap<>();
 
-    StoreModel(Partitioning partitioning, long segmentSizeBytes) {
+    public StoreModel(Partitioning partitioning, long segmentSizeBytes) {
         this.partitioning = partitioning;
         this.segmentSizeBytes = segmentSizeBytes;
     }
 
     /** Stages an append and returns its expected result. Generated ids are taken from the store. */
-    AppendResult append(
+    public AppendResult append(
             PartitionKey key, List<NewEvent> events, long nowMillis, AppendResult actual) {
         int partitionId = partitioning.partitionOf(key);
         AppendResult repeated = answerToRepeat(partitionId, key, events);
@@ -196,7 +196,7 @@ final class StoreModel {
     }
 
     /** Returns true if the append's result depends on whether compaction has already run. */
-    boolean dependsOnRewrites(PartitionKey key, List<NewEvent> events) {
+    public boolean dependsOnRewrites(PartitionKey key, List<NewEvent> events) {
         int partitionId = partitioning.partitionOf(key);
         return events.stream()
                 .anyMatch(event -> {
@@ -220,7 +220,7 @@ final class StoreModel {
     }
 
     /** Makes a partition's staged events visible. */
-    void acknowledge(int partitionId) {
+    public void acknowledge(int partitionId) {
         List<Transaction> all = staged.remove(partitionId);
         if (all != null) {
             keep(partitionId, all);
@@ -228,7 +228,7 @@ final class StoreModel {
     }
 
     /** Makes unacknowledged events below the sequence visible, as a mid-batch segment roll does. */
-    void acknowledgeBefore(int partitionId, long endSequence) {
+    public void acknowledgeBefore(int partitionId, long endSequence) {
         List<Transaction> all = stagedIn(partitionId);
         int visible = 0;
         while (visible < all.size() && all.get(visible).firstSequence() < endSequence) {
@@ -242,12 +242,12 @@ final class StoreModel {
     }
 
     /** Records that a partition's acknowledged events are synced. */
-    void sync(int partitionId) {
+    public void sync(int partitionId) {
         synced.put(partitionId, acknowledged.getOrDefault(partitionId, List.of()).size());
     }
 
     /** Simulates a power loss, which may drop any suffix of the unsynced events. */
-    void losePower() {
+    public void losePower() {
         acknowledged.forEach((partitionId, all) -> {
             List<Transaction> unsynced =
                     all.subList(synced.getOrDefault(partitionId, 0), all.size());
@@ -276,7 +276,7 @@ final class StoreModel {
 
     /** Erases or expires events if the transaction is a tombstone. */
     private void eraseBy(Transaction transaction, List<StoredEvent> events) {
-        Erasure tombstone = tombstoneIn(transaction);
+        Tombstone tombstone = tombstoneIn(transaction);
         if (tombstone == null) {
             return;
         }
@@ -292,14 +292,14 @@ final class StoreModel {
                         : event);
     }
 
-    private static @Nullable Erasure tombstoneIn(Transaction transaction) {
+    private static @Nullable Tombstone tombstoneIn(Transaction transaction) {
         NewEvent first = transaction.events().getFirst();
-        return Erasure.isOrder(transaction.partitionId(), transaction.key(), first)
-                ? Erasure.parse(transaction.partitionId(), 0, 0, 0, first.payload())
+        return Tombstone.isTombstone(transaction.partitionId(), transaction.key(), first)
+                ? Tombstone.parse(transaction.partitionId(), 0, 0, 0, first.payload())
                 : null;
     }
 
-    private void expireBy(Erasure tombstone, List<StoredEvent> events) {
+    private void expireBy(Tombstone tombstone, List<StoredEvent> events) {
         BitSet sequences = expired.computeIfAbsent(tombstone.partitionId(), _ -> new BitSet());
         events.stream()
                 .filter(event -> expires(tombstone, event))
@@ -307,7 +307,7 @@ final class StoreModel {
     }
 
     /** Returns true if the tombstone expires the event, ignoring its range's lower bound. */
-    static boolean expires(Erasure tombstone, StoredEvent event) {
+    static boolean expires(Tombstone tombstone, StoredEvent event) {
         String stream = event.streamId();
         return switch (tombstone.expiry()) {
             case null -> false;
@@ -327,7 +327,7 @@ final class StoreModel {
     }
 
     /** Returns the acknowledged tombstones of a partition. */
-    List<Erasure> tombstonesIn(int partitionId) {
+    List<Tombstone> tombstonesIn(int partitionId) {
         return acknowledged.getOrDefault(partitionId, List.of()).stream()
                 .map(StoreModel::tombstoneIn)
                 .filter(Objects::nonNull)
@@ -358,12 +358,12 @@ final class StoreModel {
     }
 
     /** Returns the given events without those that have expired. */
-    List<StoredEvent> liveOf(List<StoredEvent> events) {
+    public List<StoredEvent> liveOf(List<StoredEvent> events) {
         return events.stream().filter(event -> !isExpired(event)).toList();
     }
 
     /** Returns the payloads of erased and expired events that no other event shares. */
-    List<byte[]> erasedPayloads() {
+    public List<byte[]> erasedPayloads() {
         List<byte[]> erased = new ArrayList<>();
         Set<ByteBuffer> others = new HashSet<>();
         acknowledged.forEach((partitionId, all) -> {
@@ -389,18 +389,18 @@ final class StoreModel {
     }
 
     /** Returns the partition's events by sequence, including expired events. */
-    List<StoredEvent> eventsIn(int partitionId) {
+    public List<StoredEvent> eventsIn(int partitionId) {
         return stored.getOrDefault(partitionId, List.of());
     }
 
     /** Records corruption: the first partitions may fail from now on, and the second must. */
-    void rot(Collection<Integer> concernedPartitions, Collection<Integer> rottenPartitions) {
+    public void rot(Collection<Integer> concernedPartitions, Collection<Integer> rottenPartitions) {
         concerned.addAll(concernedPartitions);
         concerned.addAll(rottenPartitions);
         rotten.addAll(rottenPartitions);
     }
 
-    boolean isConcerned(int partitionId) {
+    public boolean isConcerned(int partitionId) {
         return concerned.contains(partitionId);
     }
 
@@ -417,7 +417,7 @@ final class StoreModel {
     }
 
     /** Records that a partition affected by corruption has gone offline. */
-    void lose(int partitionId) {
+    public void lose(int partitionId) {
         assertThat(concerned).as("partitions that corruption affects").contains(partitionId);
         if (!lost.containsKey(partitionId)) {
             List<StoredEvent> possible = new ArrayList<>(eventsIn(partitionId));
@@ -437,7 +437,7 @@ final class StoreModel {
     }
 
     /** Returns true if a client-supplied id may be in a partition affected by corruption. */
-    boolean isInConcerned(EventId id) {
+    public boolean isInConcerned(EventId id) {
         return concerned.stream()
                 .anyMatch(partition -> ids.containsKey(new IdInPartition(partition, id)));
     }

@@ -7,17 +7,15 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.storage.FrameScanner.Frame;
-import io.sierra.storage.check.CheckCounts;
-import io.sierra.storage.check.Finding;
-import io.sierra.storage.check.Finding.Kind;
-import io.sierra.storage.check.Finding.Loss;
-import io.sierra.storage.check.Finding.LostVersions;
-import io.sierra.storage.check.FrameScan;
-import io.sierra.storage.check.FrameScan.Step;
+import io.sierra.storage.bucket.SyncedLogPosition;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.check.StoreCheckFinding.Kind;
+import io.sierra.storage.check.StoreCheckFinding.Loss;
+import io.sierra.storage.check.StoreCheckFinding.LostVersions;
+import io.sierra.storage.check.StoreCheckTotals;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -25,6 +23,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
@@ -86,15 +85,15 @@ final class StoreVerificationTest {
         return CheckFindingRecorder.ofScrub(disk.disk());
     }
 
-    private static Finding theLoss(CheckFindingRecorder recorder) {
-        Finding finding = theOnly(recorder, Kind.DATA);
+    private static StoreCheckFinding theLoss(CheckFindingRecorder recorder) {
+        StoreCheckFinding finding = theOnly(recorder, Kind.DATA);
         assertThat(finding.losses()).isNotEmpty();
         return finding;
     }
 
-    private static Finding theOnly(CheckFindingRecorder recorder, Kind kind) {
+    private static StoreCheckFinding theOnly(CheckFindingRecorder recorder, Kind kind) {
         assertThat(recorder.findings).hasSize(1);
-        Finding finding = recorder.findings.element();
+        StoreCheckFinding finding = recorder.findings.element();
         assertThat(finding.kind()).isEqualTo(kind);
         return finding;
     }
@@ -102,7 +101,7 @@ final class StoreVerificationTest {
     @Test
     void intactStore_hasNoFindings() throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
-        CheckCounts counts = new StoreCheck(StoreFiles.open(disk.disk()), recorder).verify(2);
+        StoreCheckTotals counts = new StoreCheck(StoreFiles.open(disk.disk()), recorder).verify(2);
 
         assertThat(recorder.findings).isEmpty();
         assertThat(recorder.notes).isEmpty();
@@ -121,11 +120,11 @@ final class StoreVerificationTest {
             StoreFiles files = StoreFiles.open(store.disk());
             store.disk().createDirectories(files.segment(0, 1).directory());
             CheckFindingRecorder recorder = new CheckFindingRecorder();
-            DurableEnd before = new DurableEnd(0, store.entry(0, 0).end());
-            IntFunction<DurableEnd> rollsAfterFirstCall =
+            SyncedLogPosition before = new SyncedLogPosition(0, store.entry(0, 0).end());
+            IntFunction<SyncedLogPosition> rollsAfterFirstCall =
                     _ -> {
                         if (store.bucket().segments() > 1) {
-                            return new DurableEnd(1, SegmentHeader.LENGTH_BYTES + 1);
+                            return new SyncedLogPosition(1, SegmentHeader.LENGTH_BYTES + 1);
                         }
                         while (store.bucket().segments() == 1) {
                             store.append(0, "x".repeat(20_000));
@@ -179,7 +178,7 @@ final class StoreVerificationTest {
         disk.flip(4, header ? lost.start() + 12 : lost.end() - 20);
 
         for (CheckFindingRecorder recorder : List.of(verify(), scrub())) {
-            Finding finding = theLoss(recorder);
+            StoreCheckFinding finding = theLoss(recorder);
             assertThat(finding.kind()).isEqualTo(Kind.DATA);
             assertThat(finding.file()).endsWith("0000000004/data.evts");
             assertThat(finding.fileOffset()).isEqualTo(lost.start());
@@ -243,12 +242,12 @@ final class StoreVerificationTest {
         long offset = 64 + 5;
         disk.disk().flipBits(path, offset, 0x10);
 
-        Finding finding = theOnly(verify(), Kind.INDEX);
+        StoreCheckFinding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.file()).endsWith(name);
         assertThat(finding.fileOffset())
                 .isEqualTo(
                         name.startsWith("runs") ? 0 : offset & -8); // a run reports only the block
-        Finding scrubbed = theOnly(scrub(), Kind.INDEX);
+        StoreCheckFinding scrubbed = theOnly(scrub(), Kind.INDEX);
         assertThat(scrubbed.file()).endsWith(name);
     }
 
@@ -292,7 +291,7 @@ final class StoreVerificationTest {
         TestStore.reindex(disk.disk()); // deletes all index runs
         disk.disk().delete("buckets/00000/segments/0000000003/index.eidx");
 
-        Finding finding = theOnly(verify(), Kind.INDEX);
+        StoreCheckFinding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.problem()).endsWith("0000000003/index.eidx is missing");
     }
 
@@ -345,7 +344,7 @@ final class StoreVerificationTest {
     @Test
     void missingSegment_isReportedWithItsLostEvents() throws IOException {
         disk.disk().delete(TestStore.dataFile(5));
-        Finding finding = theLoss(verify());
+        StoreCheckFinding finding = theLoss(verify());
 
         assertThat(finding.problem()).endsWith("0000000005/data.evts is missing");
         assertThat(finding.losses()).extracting(Loss::partitionId).contains(0, 1, 2);
@@ -353,7 +352,7 @@ final class StoreVerificationTest {
     }
 
     /** Each partition has one stream here, so its versions equal its sequences. */
-    private static Map<Integer, Range> versionsOf(Finding finding) {
+    private static Map<Integer, Range> versionsOf(StoreCheckFinding finding) {
         return finding.versions().stream()
                 .collect(
                         toMap(
@@ -361,7 +360,7 @@ final class StoreVerificationTest {
                                 lost -> new Range(lost.firstVersion(), lost.endVersion())));
     }
 
-    private static Map<Integer, Range> sequencesOf(Finding finding) {
+    private static Map<Integer, Range> sequencesOf(StoreCheckFinding finding) {
         return finding.losses().stream()
                 .collect(
                         toMap(
@@ -375,7 +374,7 @@ final class StoreVerificationTest {
     @ValueSource(ints = {0, 40, 64, 20_000})
     void truncatedSegment_isReportedOnce(int length) throws IOException {
         write(TestStore.dataFile(5), Arrays.copyOf(disk.bytesOf(5), length));
-        Finding finding = theLoss(verify());
+        StoreCheckFinding finding = theLoss(verify());
 
         assertThat(finding.file()).endsWith("0000000005/data.evts");
         assertThat(finding.losses()).hasSize(3);
@@ -406,7 +405,7 @@ final class StoreVerificationTest {
             }
             many.shutDown();
             many.disk().delete(TestStore.dataFile(1));
-            Finding finding = theLoss(CheckFindingRecorder.ofVerify(many.disk()));
+            StoreCheckFinding finding = theLoss(CheckFindingRecorder.ofVerify(many.disk()));
 
             assertThat(finding.versions()).hasSize(20);
             assertThat(finding.moreStreams()).isEqualTo(10);
@@ -539,7 +538,7 @@ final class StoreVerificationTest {
             byte[] foreign = other.bytesOf(4);
             write(TestStore.dataFile(4), foreign);
         }
-        Finding finding = theLoss(verify());
+        StoreCheckFinding finding = theLoss(verify());
 
         assertThat(finding.problem()).contains("store id should be");
         assertThat(finding.losses()).hasSize(3);
@@ -549,7 +548,7 @@ final class StoreVerificationTest {
     void segmentInTheWrongDirectory_isFound() throws IOException {
         copy(TestStore.dataFile(3), TestStore.dataFile(4));
 
-        Finding finding = theLoss(verify());
+        StoreCheckFinding finding = theLoss(verify());
 
         assertThat(finding.file()).contains("0000000004");
         assertThat(finding.losses()).hasSize(3);
@@ -564,7 +563,7 @@ final class StoreVerificationTest {
         Arrays.fill(older, (int) from.start(), older.length, (byte) 0);
         write(TestStore.dataFile(4), older);
 
-        Finding finding = theLoss(verify());
+        StoreCheckFinding finding = theLoss(verify());
 
         assertThat(finding.fileOffset()).isEqualTo(from.start());
         assertThat(finding.losses()).hasSize(3);
@@ -636,8 +635,8 @@ final class StoreVerificationTest {
     private long sequenceOf(int segmentNumber, long frameOffset) throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
         SegmentFile segment = files.segments(0).get(segmentNumber);
-        try (FrameScan scan = files.scan(segment)) {
-            while (scan.next() == Step.FRAME) {
+        try (FrameWalk scan = files.walk(segment, _ -> {})) {
+            while (scan.next() && scan.damage() == null) {
                 if (scan.frame().fileOffset() == frameOffset) {
                     return scan.frame().firstSequence();
                 }
@@ -653,8 +652,8 @@ final class StoreVerificationTest {
         SegmentFile open = files.segments(0).getLast();
         LogEntry entry = null;
         long end;
-        try (FrameScan scan = files.scan(open)) {
-            while (scan.next() == Step.FRAME) {
+        try (FrameWalk scan = files.walk(open, _ -> {})) {
+            while (scan.next() && scan.damage() == null) {
                 var frame = scan.frame();
                 if (frame.kind() == FrameKind.EVENTS && frame.partitionId() == partitionId) {
                     entry =
@@ -668,7 +667,8 @@ final class StoreVerificationTest {
                                     frame.digest(),
                                     1,
                                     2,
-                                    TestStore.key(partitionId));
+                                    TestStore.key(partitionId),
+                                    /* salt= */ 0);
                 }
             }
             end = scan.fileOffset();

@@ -3,7 +3,7 @@ package io.sierra.storage;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -103,7 +103,7 @@ public record StoredEvent(
     }
 
     /** Returns the event as readers see it after an erasure. */
-    StoredEvent erased() {
+    public StoredEvent erased() {
         return new StoredEvent(
                 id,
                 partitionKey,
@@ -112,13 +112,13 @@ public record StoredEvent(
                 streamId,
                 streamVersion,
                 timestampNanos,
-                Erasure.ERASED_NAME,
+                Tombstone.ERASED_NAME,
                 "",
                 "");
     }
 
     public boolean isErased() {
-        return name.equals(Erasure.ERASED_NAME);
+        return name.equals(Tombstone.ERASED_NAME);
     }
 
     StoredEvent withId(EventId otherId) {

@@ -4,15 +4,15 @@ import static io.sierra.storage.TestEventFactory.event;
 import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.OrderedTime;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -78,13 +78,13 @@ final class StreamHeadCacheTest {
     void xaddTimestamps_neverDecrease_evenAfterCacheEviction() throws IOException {
         try (TestStore disk = new TestStore(TINY_CACHE)) {
             for (int stream = 0; stream < STREAMS; stream++) {
-                assertTime(disk, stream, OrderedTime.at(1_000 + stream), 0, 1_000 + stream);
+                assertTime(disk, stream, MonotonicTimestamp.at(1_000 + stream), 0, 1_000 + stream);
             }
             for (int round = 0; round < 8; round++) {
                 for (int stream = 0; stream < STREAMS; stream++) {
-                    assertThat(stageAt(disk, stream, OrderedTime.at(999 + stream), 0))
-                            .isEqualTo(new AppendResult.Refused(OrderedTime.TOO_EARLY));
-                    assertTime(disk, stream, OrderedTime.NOW, 5, 1_000 + stream);
+                    assertThat(stageAt(disk, stream, MonotonicTimestamp.at(999 + stream), 0))
+                            .isEqualTo(new AppendResult.Refused(MonotonicTimestamp.TOO_EARLY));
+                    assertTime(disk, stream, MonotonicTimestamp.NOW, 5, 1_000 + stream);
                 }
                 disk.confirm();
             }
@@ -92,7 +92,12 @@ final class StreamHeadCacheTest {
 
             disk.restart();
             for (int stream = 0; stream < STREAMS; stream++) {
-                assertTime(disk, stream, OrderedTime.NOW, 1_050, Math.max(1_050, 1_000 + stream));
+                assertTime(
+                        disk,
+                        stream,
+                        MonotonicTimestamp.NOW,
+                        1_050,
+                        Math.max(1_050, 1_000 + stream));
             }
         }
     }
@@ -104,10 +109,16 @@ final class StreamHeadCacheTest {
             assertAppends(bucket, 0, 0);
             disk.confirm();
             StreamId stream = StreamId.of("stream-0");
-            EraseOrder order =
+            NewTombstone order =
                     Objects.requireNonNull(
-                            ExpiryOrders.trimAll(
-                                    disk.store().reader(), 0, stream, key(0), 1, null, null));
+                            ExpiryTombstoneFactory.trimAll(
+                                    disk.store().engine().reader(),
+                                    0,
+                                    stream,
+                                    key(0),
+                                    1,
+                                    null,
+                                    null));
             List<NewEvent> ifExists = List.of(event("stream-0", ExpectedVersion.exists()));
             List<NewEvent> ifEmpty = List.of(event("stream-0", ExpectedVersion.empty()));
 

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamNameRange;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
@@ -49,8 +49,8 @@ final class StreamPrefixCountTest {
                     .withPartitioning(PARTITIONS, 1)
                     .withSegmentSizeBytes(4 << 20)
                     .withIndexBytes(2 << 20);
-    private static final SegmentLengths LENGTHS =
-            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, /* maxParts= */ 4);
+    private static final SegmentSizeThresholds LENGTHS =
+            new SegmentSizeThresholds(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, /* maxParts= */ 4);
 
     /** For each stream name, the number of events in each partition. */
     private final NavigableMap<String, int[]> streams = new TreeMap<>();
@@ -63,7 +63,7 @@ final class StreamPrefixCountTest {
     void open() throws IOException {
         background = new ManuallySteppedExecutors(2);
         store =
-                EventStore.open(
+                TestStores.open(
                         disk, OPTIONS, LENGTHS, background, InstantSource.system(), streams.size());
     }
 
@@ -93,7 +93,8 @@ final class StreamPrefixCountTest {
         for (int i = 0; i < 12; i++) {
             String name = name(random);
             long[] ends = new long[PARTITIONS];
-            Arrays.setAll(ends, id -> random.nextInt(4) == 0 ? 0 : store.reader().watermark(id));
+            Arrays.setAll(
+                    ends, id -> random.nextInt(4) == 0 ? 0 : store.engine().reader().watermark(id));
             check(name.substring(0, 1 + random.nextInt(name.length())), ends);
         }
     }
@@ -109,13 +110,14 @@ final class StreamPrefixCountTest {
             }
         }
         byte[] utf8 = TestEventFactory.utf8(prefix);
-        assertThat(store.reader().countEvents(utf8, EventGrouping.NONE, ends))
+        assertThat(store.engine().reader().countEvents(utf8, EventGrouping.NONE, ends))
                 .as(prefix)
                 .isEqualTo(new EventCounts(expected.size(), events, new TreeMap<>()));
         List<String> listed =
                 store
+                        .engine()
                         .reader()
-                        .listStreams(new StreamRange(utf8, new byte[0]), 200, ends)
+                        .listStreams(new StreamNameRange(utf8, new byte[0]), 200, ends)
                         .streams()
                         .stream()
                         .map(s -> s.streamId() + " " + s.partitionId() + " " + s.lastVersion())
@@ -173,7 +175,7 @@ final class StreamPrefixCountTest {
         String path = DIRECTORY + "/0000000000-0000000003.cidx";
         String bytes = new String(AtomicFile.read(disk, path), StandardCharsets.ISO_8859_1);
         long[] ends = new long[PARTITIONS];
-        Arrays.setAll(ends, store.reader()::watermark);
+        Arrays.setAll(ends, store.engine().reader()::watermark);
         check("o", ends); // caches the first rows of some blocks
         disk.flipBits(path, bytes.indexOf("order-5"), 1);
 

@@ -69,13 +69,14 @@ final class StreamScanPagingTest {
             rest = rest.from(next);
             next =
                     disk.store()
+                            .engine()
                             .reader()
                             .scanStream(
                                     STREAM,
                                     TestStore.key(0),
                                     rest,
                                     37,
-                                    disk.store().reader().watermark(0),
+                                    disk.store().engine().reader().watermark(0),
                                     event -> found.add(StoredEvent.of(event).payload()));
         }
 
@@ -93,11 +94,12 @@ final class StreamScanPagingTest {
             transaction.add(TestEventFactory.event("other", "x"));
         }
         disk.append(TestStore.key(0), transaction);
-        long watermark = disk.store().reader().watermark(0);
+        long watermark = disk.store().engine().reader().watermark(0);
         List<Long> versions = new ArrayList<>();
         List<Long> sequences = new ArrayList<>();
         ScanRange all = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true);
         disk.store()
+                .engine()
                 .reader()
                 .scanStream(
                         stream,
@@ -141,6 +143,7 @@ final class StreamScanPagingTest {
     private List<String> payloads(long firstVersion, long count) throws IOException {
         List<String> payloads = new ArrayList<>();
         disk.store()
+                .engine()
                 .reader()
                 .scanStream(
                         STREAM,
@@ -148,7 +151,7 @@ final class StreamScanPagingTest {
                         firstVersion,
                         Long.MAX_VALUE,
                         count,
-                        disk.store().reader().watermark(0),
+                        disk.store().engine().reader().watermark(0),
                         event -> payloads.add(StoredEvent.of(event).payload()));
         return payloads;
     }

@@ -8,8 +8,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.FrameScanner.Frame;
+import io.sierra.storage.bucket.BucketReindexer;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.IndexOptions;
@@ -30,21 +30,21 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /** A one-bucket store on an in-memory disk, which tests can kill, corrupt and reopen. */
-final class TestStore implements AutoCloseable {
+public final class TestStore implements AutoCloseable {
     private final StoreOptions options;
     private MemoryDevice disk;
     private FaultyDevice device;
     private EventStore store;
 
-    TestStore(int partitions) throws IOException {
+    public TestStore(int partitions) throws IOException {
         this(TestOptions.smallSegments(partitions, 1));
     }
 
-    TestStore(StoreOptions options) throws IOException {
+    public TestStore(StoreOptions options) throws IOException {
         this(options, new MemoryDevice());
     }
 
-    TestStore(StoreOptions options, MemoryDevice disk) throws IOException {
+    public TestStore(StoreOptions options, MemoryDevice disk) throws IOException {
         this.options = options;
         this.disk = disk;
         this.device = new FaultyDevice(disk);
@@ -52,7 +52,7 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Opens a copy of another store's current disk. */
-    TestStore(TestStore original) throws IOException {
+    public TestStore(TestStore original) throws IOException {
         this.options = original.options;
         original.kill();
         this.disk = original.disk.copy();
@@ -61,19 +61,19 @@ final class TestStore implements AutoCloseable {
         this.store = InlineWriteExecutors.open(device, options);
     }
 
-    StoreOptions options() {
+    public StoreOptions options() {
         return options;
     }
 
-    EventStore store() {
+    public EventStore store() {
         return store;
     }
 
-    BucketStore bucket() {
-        return store.bucket(0);
+    public BucketStore bucket() {
+        return store.engine().bucket(0);
     }
 
-    MemoryDevice disk() {
+    public MemoryDevice disk() {
         return disk;
     }
 
@@ -82,17 +82,17 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Returns a partition key that maps to the given partition. */
-    static PartitionKey key(int partitionId) {
+    public static PartitionKey key(int partitionId) {
         return new PartitionKey(partitionId, Long.MIN_VALUE | (long) partitionId << 46);
     }
 
     /** Appends one event and asserts success. */
-    AppendResult.Appended append(int partitionId, String payload) {
+    public AppendResult.Appended append(int partitionId, String payload) {
         return append(key(partitionId), List.of(event(partitionId, payload)));
     }
 
     /** Appends a transaction and asserts success, retrying during index back-pressure. */
-    AppendResult.Appended append(PartitionKey key, List<NewEvent> events) {
+    public AppendResult.Appended append(PartitionKey key, List<NewEvent> events) {
         AppendResult result = store.append(key, events);
         while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
             PollingSupport.pause();
@@ -102,11 +102,11 @@ final class TestStore implements AutoCloseable {
         return (AppendResult.Appended) result;
     }
 
-    AppendResult tryAppend(int partitionId, String payload) {
+    public AppendResult tryAppend(int partitionId, String payload) {
         return store.append(key(partitionId), List.of(event(partitionId, payload)));
     }
 
-    static NewEvent event(int partitionId, String payload) {
+    public static NewEvent event(int partitionId, String payload) {
         return TestEventFactory.event("stream-" + partitionId, payload);
     }
 
@@ -117,7 +117,7 @@ final class TestStore implements AutoCloseable {
                     bucket().stage(
                                     key(partitionId),
                                     List.of(event(partitionId, payload)),
-                                    EventStore.ALONE_TERM,
+                                    BucketStore.ALONE_TERM,
                                     0);
             assertThat(result).isInstanceOf(AppendResult.Appended.class);
         }
@@ -137,11 +137,11 @@ final class TestStore implements AutoCloseable {
         bucket().endBatch();
     }
 
-    List<String> payloads(int partitionId) throws IOException {
+    public List<String> payloads(int partitionId) throws IOException {
         return payloads(store, partitionId);
     }
 
-    static List<String> payloads(EventStore store, int partitionId) throws IOException {
+    public static List<String> payloads(EventStore store, int partitionId) throws IOException {
         List<String> payloads = new ArrayList<>();
         store.scanPartition(
                 partitionId,
@@ -152,27 +152,27 @@ final class TestStore implements AutoCloseable {
         return payloads;
     }
 
-    List<String> findings() {
-        return store.recoveryFindings(0);
+    public List<String> findings() {
+        return store.engine().recoveryFindings(0);
     }
 
-    void shutDown() throws IOException {
+    public void shutDown() throws IOException {
         store.close();
     }
 
     /** Replaces the disk of the closed store. */
-    void replaceDisk(MemoryDevice other) {
+    public void replaceDisk(MemoryDevice other) {
         disk = other;
     }
 
     /** Kills the process. Unsynced data stays in the page cache. */
-    void kill() {
+    public void kill() {
         device.faults().crashAfter(0);
         closeQuietly();
     }
 
     /** Cuts the power, dropping all unsynced data. */
-    void losePower() {
+    public void losePower() {
         MemoryDevice killed = disk;
         disk = killed.crashLosingAllUnsynced();
         closeQuietly();
@@ -193,7 +193,7 @@ final class TestStore implements AutoCloseable {
         }
     }
 
-    void start() throws IOException {
+    public void start() throws IOException {
         device = new FaultyDevice(disk);
         store = InlineWriteExecutors.open(device, options);
     }
@@ -205,7 +205,8 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Starts with a fault that fails the operation on every path containing {@code pathPart}. */
-    void startWithFault(DiskFaultInjector.Operation operation, String pathPart) throws IOException {
+    public void startWithFault(DiskFaultInjector.Operation operation, String pathPart)
+            throws IOException {
         device = new FaultyDevice(disk);
         device.faults().failAt(operation, pathPart);
         store = InlineWriteExecutors.open(device, options);
@@ -225,7 +226,7 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Starts with a segment's bytes from {@code start} to {@code end} (exclusive) unreadable. */
-    void startWithBadSectors(int segmentNumber, long start, long end) throws IOException {
+    public void startWithBadSectors(int segmentNumber, long start, long end) throws IOException {
         device = new FaultyDevice(disk);
         device.faults().makeUnreadable(dataFile(segmentNumber), start, end);
         store = InlineWriteExecutors.open(device, options);
@@ -238,42 +239,42 @@ final class TestStore implements AutoCloseable {
         store = InlineWriteExecutors.open(device, options);
     }
 
-    void restart() throws IOException {
+    public void restart() throws IOException {
         kill();
         start();
     }
 
     /** Waits until the indexes of all sealed segments are written. */
-    void awaitIndexes() {
+    public void awaitIndexes() {
         while (bucket().status().index().pendingSeals() > 0) {
             PollingSupport.pause();
         }
     }
 
     /** Waits until all indexes are written and no index merge is due. */
-    void awaitMerges() {
+    public void awaitMerges() {
         awaitIndexes();
         while (bucket().status().index().segmentTables() >= IndexOptions.DEFAULT_FAN_OUT) {
             PollingSupport.pause();
         }
     }
 
-    static String dataFile(int segmentNumber) {
+    public static String dataFile(int segmentNumber) {
         return new SegmentId(0, segmentNumber, 0).dataFile();
     }
 
-    void flip(int segmentNumber, long fileOffset) throws IOException {
+    public void flip(int segmentNumber, long fileOffset) throws IOException {
         disk.flipBits(dataFile(segmentNumber), fileOffset, 0x10);
     }
 
-    void cut(int segmentNumber, long lengthBytes) throws IOException {
+    public void cut(int segmentNumber, long lengthBytes) throws IOException {
         try (DeviceFile file = disk.open(dataFile(segmentNumber))) {
             file.setSize(lengthBytes);
             file.sync();
         }
     }
 
-    void overwrite(int segmentNumber, long fileOffset, int lengthBytes, int value)
+    public void overwrite(int segmentNumber, long fileOffset, int lengthBytes, int value)
             throws IOException {
         byte[] bytes = new byte[lengthBytes];
         Arrays.fill(bytes, (byte) value);
@@ -284,14 +285,14 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Creates a segment's file with the given contents. */
-    void create(int segmentNumber, byte[] bytes) throws IOException {
+    public void create(int segmentNumber, byte[] bytes) throws IOException {
         try (DeviceFile file = disk.create(dataFile(segmentNumber))) {
             file.write(ByteBuffer.wrap(bytes), 0);
             file.sync();
         }
     }
 
-    byte[] bytesOf(int segmentNumber) throws IOException {
+    public byte[] bytesOf(int segmentNumber) throws IOException {
         try (DeviceFile file = disk.openForReading(dataFile(segmentNumber))) {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
             file.read(bytes, 0);
@@ -300,18 +301,18 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Returns the valid frames of a segment, starting with its checkpoint. */
-    List<Frame> frames(int segmentNumber) throws IOException {
+    public List<Frame> frames(int segmentNumber) throws IOException {
         FrameScanner frames = new FrameScanner(disk);
         return frames.of(frames.segments(0).get(segmentNumber));
     }
 
     /** Returns the frame of a segment's nth log entry, counted from 0. */
-    Frame entry(int segmentNumber, int n) throws IOException {
+    public Frame entry(int segmentNumber, int n) throws IOException {
         return entryFrames(segmentNumber).get(n);
     }
 
     /** Returns the number of log entries in a segment. */
-    int entries(int segmentNumber) throws IOException {
+    public int entries(int segmentNumber) throws IOException {
         return entryFrames(segmentNumber).size();
     }
 
@@ -321,7 +322,7 @@ final class TestStore implements AutoCloseable {
                 .toList();
     }
 
-    void assertOffline(int partitionId) {
+    public void assertOffline(int partitionId) {
         assertThat(bucket().damageOf(partitionId)).isNotNull();
         assertThat(tryAppend(partitionId, "refused"))
                 .isInstanceOfSatisfying(
@@ -335,10 +336,10 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Rebuilds the indexes of a closed store, and returns the losses by partition. */
-    static Map<Integer, String> reindex(Device device) throws IOException {
+    public static Map<Integer, String> reindex(Device device) throws IOException {
         StoreFiles files = StoreFiles.open(device);
-        try (Reindex reindex =
-                new Reindex(device, files.meta().storeId(), 0, files.partitionIds(0))) {
+        try (BucketReindexer reindex =
+                new BucketReindexer(device, files.meta().storeId(), 0, files.partitionIds(0))) {
             for (SegmentFile segment : files.segments(0)) {
                 if (segment.kind() == SegmentFile.Kind.SEALED) {
                     reindex.rebuild(segment.id().segmentNumber());

@@ -51,7 +51,7 @@ final class TimeSearchTest {
 
     /** Checks the versions that a search finds, and returns the number of pages that it took. */
     private int search(long fromMillis, long toMillis, boolean isBackwards) throws IOException {
-        EventReader reader = disk.store().reader();
+        EventReader reader = disk.store().engine().reader();
         ScanRange range =
                 new ScanRange(
                         0, Long.MAX_VALUE, isBackwards, new EventSelection(fromMillis, toMillis));

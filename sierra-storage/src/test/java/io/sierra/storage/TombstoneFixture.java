@@ -7,12 +7,13 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.Quorum;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.bucket.CommitRule;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.time.Instant;
@@ -41,27 +42,32 @@ final class TombstoneFixture implements AutoCloseable {
         }
 
         TombstoneFixture start(long budgetBytes) throws IOException {
-            return new TombstoneFixture(this, budgetBytes, Quorum.ALONE);
+            return new TombstoneFixture(this, budgetBytes, CommitRule.ALONE);
         }
 
         TombstoneFixture startReplica(long budgetBytes) throws IOException {
             TombstoneFixture replica = new TombstoneFixture(this, budgetBytes, (_, _) -> 0);
-            replica.store.addFeature(Features.REPLICAS);
-            replica.store.addFeature(Features.EXPIRED);
+            replica.store.engine().addFeature(FormatFeatures.REPLICAS);
+            replica.store.engine().addFeature(FormatFeatures.EXPIRED);
             replica.bucket.confirm(0, replica.bucket.lastLogIndex(0));
             return replica;
         }
     }
 
-    private TombstoneFixture(Machine machine, long budgetBytes, Quorum quorum) throws IOException {
+    private TombstoneFixture(Machine machine, long budgetBytes, CommitRule quorum)
+            throws IOException {
         this.clock = machine.clock;
         System.setProperty(BUDGET_PROPERTY, String.valueOf(budgetBytes));
         try {
             this.store =
-                    EventStore.open(
+                    TestStores.open(
                             machine.device,
                             machine.options,
-                            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE),
+                            new SegmentSizeThresholds(
+                                    Long.MAX_VALUE,
+                                    Long.MAX_VALUE,
+                                    Integer.MAX_VALUE,
+                                    /* maxParts= */ 1),
                             background,
                             () -> Instant.ofEpochMilli(machine.clock.get()),
                             SEEDS.incrementAndGet(),
@@ -70,7 +76,7 @@ final class TombstoneFixture implements AutoCloseable {
         } finally {
             System.clearProperty(BUDGET_PROPERTY);
         }
-        this.bucket = store.bucket(0);
+        this.bucket = store.engine().bucket(0);
     }
 
     static StreamId cart(int number) {
@@ -84,11 +90,11 @@ final class TombstoneFixture implements AutoCloseable {
             PartitionKey key = cart.defaultPartitionKey();
             long sequence = stage(key, TestEventFactory.event(cart.toString(), "secret"));
             Expiry all = new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0);
-            Erasure trim = new Erasure(0, 0, 0, 0, cart, 0, 0, sequence, sequence, all);
-            byte[] payload = OrderFields.write(trim, key, /* user= */ null);
+            Tombstone trim = new Tombstone(0, 0, 0, 0, cart, 0, 0, sequence, sequence, all);
+            byte[] payload = TombstonePayload.write(trim, key, /* user= */ null);
             stage(
-                    Erasure.keyOf(0),
-                    NewEvent.of(Erasure.STREAM.toString(), trim.eventName(), payload));
+                    Tombstone.keyOf(0),
+                    NewEvent.of(Tombstone.STREAM.toString(), trim.eventName(), payload));
             if (number % BATCH == 0) {
                 commit();
             }

@@ -3,21 +3,21 @@ package io.sierra.storage;
 import static io.sierra.storage.TombstoneFixture.AMPLE_BYTES;
 import static io.sierra.storage.TombstoneFixture.HOUR;
 import static io.sierra.storage.TombstoneFixture.cart;
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.EventFieldCopier.payloadOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.TombstoneFixture.Machine;
-import io.sierra.storage.bucket.EraseNotes;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.RedirectedDevice;
+import io.sierra.storage.bucket.CompactionCheckpoint;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.ExpiryOrders;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.io.PathRemappingDevice;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.RandomTestSeeds;
@@ -58,7 +58,7 @@ final class TombstoneHeapTest {
     }
 
     private long recordedProgress() {
-        return EraseNotes.firstPendingIn(disk, 0).applyAsLong(0);
+        return CompactionCheckpoint.firstPendingIn(disk, 0).applyAsLong(0);
     }
 
     @Test
@@ -209,7 +209,7 @@ final class TombstoneHeapTest {
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
             node.deleteCarts(CARTS, CARTS + 10);
         }
-        EraseNotes.forget(disk, 0);
+        CompactionCheckpoint.forget(disk, 0);
 
         try (TombstoneFixture node = machine.start(SMALL_BYTES)) {
             assertThat(recordedProgress()).isEqualTo(CARTS);
@@ -223,12 +223,12 @@ final class TombstoneHeapTest {
             throws IOException {
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
             node.store.append(TestEventFactory.event("old-1", "secret"));
-            NewEvent prefix = ExpiryOrders.prefix(0, "old-", List.of(), 0, 1);
-            node.store.append(Erasure.keyOf(0), List.of(prefix));
+            NewEvent prefix = ExpiryTombstoneFactory.prefix(0, "old-", List.of(), 0, 1);
+            node.store.append(Tombstone.keyOf(0), List.of(prefix));
             node.deleteCarts(0, CARTS);
             node.compactAll();
         }
-        EraseNotes.forget(disk, 0);
+        CompactionCheckpoint.forget(disk, 0);
 
         try (TombstoneFixture node = machine.start(SMALL_BYTES)) {
             assertThat(recordedProgress()).isZero();
@@ -247,9 +247,10 @@ final class TombstoneHeapTest {
         }
 
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
-            StreamRange carts = new StreamRange("cart-".getBytes(UTF_8), new byte[0]);
-            long[] watermarks = {node.store.reader().watermark(0)};
-            assertThat(node.store.reader().listStreams(carts, 10, watermarks).streams()).isEmpty();
+            StreamNameRange carts = new StreamNameRange("cart-".getBytes(UTF_8), new byte[0]);
+            long[] watermarks = {node.store.engine().reader().watermark(0)};
+            assertThat(node.store.engine().reader().listStreams(carts, 10, watermarks).streams())
+                    .isEmpty();
             assertThat(recordedProgress()).isZero();
         }
     }
@@ -259,7 +260,7 @@ final class TombstoneHeapTest {
         deleteCarts(machine, /* compacts= */ true);
         AtomicInteger opened = new AtomicInteger();
         Device counting =
-                new RedirectedDevice(disk, path -> path) {
+                new PathRemappingDevice(disk, path -> path) {
                     @Override
                     public DeviceFile openForReading(String path) throws IOException {
                         opened.addAndGet(path.endsWith("data.evts") ? 1 : 0);
@@ -303,7 +304,7 @@ final class TombstoneHeapTest {
     void formerReplica_keepsItsCheckpointAcrossARestart() throws IOException {
         deleteCarts(machine, /* compacts= */ true);
         StreamId cart = cart(0);
-        byte[] payload = Erasure.payload(cart, cart.defaultPartitionKey(), 0, 0, 0, 0, null);
+        byte[] payload = ErasurePayloads.of(cart, cart.defaultPartitionKey(), 0, 0, 0, 0);
         try (TombstoneFixture node = machine.startReplica(AMPLE_BYTES)) {
             node.bucket.follow(0, CARTS, /* timeNanos= */ 0, payload, Long.MAX_VALUE);
             node.compactAll();
@@ -350,7 +351,7 @@ final class TombstoneHeapTest {
                 }
             }
             if (random.nextBoolean()) {
-                EraseNotes.forget(disk, 0);
+                CompactionCheckpoint.forget(disk, 0);
             }
         }
         assertThat(hadExcess).isTrue();
@@ -366,17 +367,23 @@ final class TombstoneHeapTest {
         StreamId stream = STREAMS.get(random.nextInt(STREAMS.size()));
         int partitionId = store.partitioning().partitionOf(store.partitionKeyOf(stream));
         long version = Math.max(0, store.streamVersion(stream) - random.nextInt(4));
-        long end = store.reader().watermark(partitionId);
+        long end = store.engine().reader().watermark(partitionId);
         switch (random.nextInt(40)) {
             case 0, 1 -> store.trim(stream, version);
             case 2 -> store.trimAll(stream);
-            case 3, 4 -> store.erase(stream, version, version + random.nextInt(2));
+            case 3, 4 -> {
+                StreamId snapshots = StreamId.of(stream + "~");
+                if (STREAMS.contains(snapshots)) { // required if the stream has been trimmed
+                    store.erase(snapshots, 0, Long.MAX_VALUE);
+                }
+                store.erase(stream, version, version + random.nextInt(2));
+            }
             case 5 -> {
                 String prefix = random.nextBoolean() ? "t-" : "t-{";
                 NewEvent tombstone =
-                        ExpiryOrders.prefix(
+                        ExpiryTombstoneFactory.prefix(
                                 partitionId, prefix, List.of("t-{1}k*", "t-2"), 0, end - 3);
-                store.append(Erasure.keyOf(partitionId), List.of(tombstone));
+                store.append(Tombstone.keyOf(partitionId), List.of(tombstone));
             }
             case 6, 7, 8, 9 -> node.pass(random.nextBoolean() ? SECOND : HOUR / 3);
             default -> store.append(TestEventFactory.event(stream.toString(), payload));

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.BucketStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +87,7 @@ class TransactionIdsTest {
     }
 
     private static AppendResult stage(TestStore store, List<NewEvent> events) {
-        return store.bucket().stage(KEY, events, EventStore.ALONE_TERM, /* nowMillis= */ 0);
+        return store.bucket().stage(KEY, events, BucketStore.ALONE_TERM, /* nowMillis= */ 0);
     }
 
     private static Failure failureOf(AppendResult result) {

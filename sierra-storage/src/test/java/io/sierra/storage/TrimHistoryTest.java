@@ -3,24 +3,24 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.OrderedTime;
 import io.sierra.protocol.event.StreamCheck;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.StreamTrimOperation;
+import io.sierra.storage.read.StreamTrimOperation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,28 +63,36 @@ final class TrimHistoryTest {
     }
 
     private long watermark() {
-        return disk.store.reader().watermark(0);
+        return disk.store.engine().reader().watermark(0);
     }
 
-    private EraseOrder trim(long before) throws IOException {
+    private NewTombstone trim(long before) throws IOException {
         return Objects.requireNonNull(
-                ExpiryOrders.trim(
-                        disk.store.reader(), 0, STREAM, KEY, watermark(), before, null, null));
+                ExpiryTombstoneFactory.trim(
+                        disk.store.engine().reader(),
+                        0,
+                        STREAM,
+                        KEY,
+                        watermark(),
+                        before,
+                        null,
+                        null));
     }
 
     private void store(NewEvent tombstone) {
         disk.settle();
-        assertThat(disk.store.append(Erasure.keyOf(0), List.of(tombstone)))
+        assertThat(disk.store.append(Tombstone.keyOf(0), List.of(tombstone)))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
     private long latestTrimmed() throws IOException {
-        return disk.store.reader().trimHistory(STREAM, KEY, watermark()).latestMillis();
+        return disk.store.engine().reader().trimHistory(STREAM, KEY, watermark()).latestMillis();
     }
 
     private List<Long> versionsAt(long watermark, boolean isBackwards) throws IOException {
         List<Long> versions = new ArrayList<>();
         disk.store
+                .engine()
                 .reader()
                 .scanStream(
                         STREAM,
@@ -105,9 +113,9 @@ final class TrimHistoryTest {
             watermarks.add(watermark());
         }
         disk.store.trimAll(STREAM);
-        store(ExpiryOrders.prefix(0, "", List.of(), 0, watermark()));
+        store(ExpiryTombstoneFactory.prefix(0, "", List.of(), 0, watermark()));
 
-        EventReader reader = disk.store.reader();
+        EventReader reader = disk.store.engine().reader();
         for (int version = 0; version < 20; version++) {
             long watermark = watermarks.get(version);
             assertThat(versionsAt(watermark, /* isBackwards= */ false))
@@ -115,7 +123,7 @@ final class TrimHistoryTest {
             assertThat(versionsAt(watermark, /* isBackwards= */ true))
                     .containsExactly((long) version);
             assertThat(reader.hasStream(STREAM, new long[] {watermark})).isTrue();
-            assertThat(reader.lifeStart(STREAM, KEY, watermark)).isZero();
+            assertThat(reader.generationStart(STREAM, KEY, watermark)).isZero();
             List<String> streams = new ArrayList<>();
             reader.scanPartition(
                     0,
@@ -127,7 +135,7 @@ final class TrimHistoryTest {
             assertThat(streams).containsOnlyOnce(NAME);
         }
         assertThat(versionsAt(watermark(), /* isBackwards= */ false)).isEmpty();
-        assertThat(reader.lifeStart(STREAM, KEY, watermark())).isEqualTo(20);
+        assertThat(reader.generationStart(STREAM, KEY, watermark())).isEqualTo(20);
     }
 
     @Test
@@ -147,8 +155,8 @@ final class TrimHistoryTest {
     @Test
     void latestTrimmedTime_includesTombstonesThatWereCreatedConcurrently() throws IOException {
         appendAll(1_000, 2_000, 3_000, 4_000);
-        EraseOrder smallest = trim(1);
-        EraseOrder small = trim(2);
+        NewTombstone smallest = trim(1);
+        NewTombstone small = trim(2);
         store(trim(4).event());
         store(smallest.event());
         store(small.event());
@@ -159,22 +167,22 @@ final class TrimHistoryTest {
     @Test
     void latestTrimmedTime_includesPrefixTombstonesThatCoverTheStream() throws IOException {
         appendAll(1_000);
-        store(ExpiryOrders.prefix(0, "grö", List.of(NAME), 0, 1, 7_000));
-        store(ExpiryOrders.prefix(0, "other", List.of(), 0, 1, 8_000));
+        store(ExpiryTombstoneFactory.prefix(0, "grö", List.of(NAME), 0, 1, 7_000));
+        store(ExpiryTombstoneFactory.prefix(0, "other", List.of(), 0, 1, 8_000));
         assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
 
-        store(ExpiryOrders.prefix(0, "größe-客", List.of(), 0, 1, 1_000));
+        store(ExpiryTombstoneFactory.prefix(0, "größe-客", List.of(), 0, 1, 1_000));
         assertThat(latestTrimmed()).isEqualTo(1_000);
     }
 
     @Test
-    void trim_rejectsATimeBeforeTheLastEvent() throws IOException {
+    void trim_rejectsAVersionBeyondTheEnd() throws IOException {
         appendAll(1_800_000_000_000L);
 
-        assertThatThrownBy(() -> disk.store.trim(STREAM, 1_700_000_000L))
+        assertThatThrownBy(() -> disk.store.trim(STREAM, 2))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("looks like a timestamp");
-        assertThat(disk.store.trim(STREAM, 1_800_000_000L)).isEqualTo(1);
+                .hasMessageContaining("beyond the end of the stream");
+        assertThat(disk.store.trim(STREAM, 1)).isEqualTo(1);
     }
 
     @Test
@@ -185,7 +193,7 @@ final class TrimHistoryTest {
         disk.compactAll();
         disk.restart();
 
-        var entry = (AppendResult.Appended) append(OrderedTime.NOW);
+        var entry = (AppendResult.Appended) append(MonotonicTimestamp.NOW);
         assertThat(entry.events().getFirst().timestampMillis()).isEqualTo(future);
     }
 
@@ -195,7 +203,7 @@ final class TrimHistoryTest {
         StreamTrimOperation trim = new StreamTrimOperation(STREAM, KEY, /* id= */ null);
         List<Long> checkedVersions = new ArrayList<>();
         StreamTrimOperation.append(
-                () -> trim.all(disk.store.reader(), 0, watermark(), /* user= */ null),
+                () -> trim.all(disk.store.engine().reader(), 0, watermark(), /* user= */ null),
                 (tombstone, checks) -> {
                     assertThat(checks)
                             .extracting(StreamCheck::expectedVersion)
@@ -228,7 +236,7 @@ final class TrimHistoryTest {
                 store.trimAll(StreamId.of(cart));
                 writer.join();
 
-                long last = store.reader().watermark(0) - 1;
+                long last = store.engine().reader().watermark(0) - 1;
                 List<Long> left = new ArrayList<>();
                 store.scanStream(
                         StreamId.of(cart),
@@ -256,9 +264,9 @@ final class TrimHistoryTest {
                             new byte[0]));
         }
 
-        assertThat(disk.store.trim(processor, 99)).isEqualTo(2);
+        assertThat(disk.store.trim(processor, 3)).isEqualTo(2);
         assertThatThrownBy(() -> disk.store.trimAll(processor)).hasMessageContaining("KEEP 1");
-        assertThatThrownBy(() -> disk.store.trim(OwnStreams.USERS, 1))
+        assertThatThrownBy(() -> disk.store.trim(SystemStreams.USERS, 1))
                 .hasMessageContaining("reserved");
     }
 }

@@ -6,8 +6,9 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.check.Finding;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
@@ -45,10 +46,10 @@ final class UncommittedEntriesTest {
 
     private EventStore open() {
         try {
-            return EventStore.open(
+            return TestStores.open(
                     device,
                     OPTIONS,
-                    SegmentLengths.DEFAULT,
+                    SegmentSizeThresholds.DEFAULT,
                     BackgroundExecutors.threads(),
                     InstantSource.system(),
                     seed++,
@@ -87,7 +88,7 @@ final class UncommittedEntriesTest {
     }
 
     private BucketStore bucket() {
-        return store.bucket(0);
+        return store.engine().bucket(0);
     }
 
     /** Appends one batch. Entries that have a quorum become visible. */
@@ -96,7 +97,7 @@ final class UncommittedEntriesTest {
                 bucket().stage(
                                 TestStore.key(partitionId),
                                 List.of(TestStore.event(partitionId, payload)),
-                                EventStore.ALONE_TERM,
+                                BucketStore.ALONE_TERM,
                                 0);
         bucket().write();
         bucket().sync();
@@ -124,7 +125,7 @@ final class UncommittedEntriesTest {
         return TestStore.payloads(store, partitionId);
     }
 
-    private List<Finding> findings() throws IOException {
+    private List<StoreCheckFinding> findings() throws IOException {
         return List.copyOf(CheckFindingRecorder.ofVerify(disk).findings);
     }
 
@@ -160,7 +161,7 @@ final class UncommittedEntriesTest {
         assertThat(findings()).isEmpty();
 
         losePower();
-        assertThat(store.recoveryFindings(0)).isEmpty();
+        assertThat(store.engine().recoveryFindings(0)).isEmpty();
         bucket().confirm(CUT_OFF, 2);
         assertThat(payloads(CUT_OFF)).containsExactly("first", "second");
         appendUntilSegments(9);
@@ -185,7 +186,7 @@ final class UncommittedEntriesTest {
         IndexCorrupter.deleteAll(disk);
         device = new FaultyDevice(disk);
         store = open();
-        assertThat(store.failureOf(CUT_OFF)).isNull();
+        assertThat(store.engine().failureOf(CUT_OFF)).isNull();
         assertThat(payloads(HEALTHY)).hasSize(healthy);
         bucket().confirm(CUT_OFF, 1);
         assertThat(payloads(CUT_OFF)).containsExactly("first");
@@ -213,7 +214,9 @@ final class UncommittedEntriesTest {
             device.faults().crashAfter(operations);
             ended = rollsOver(payload);
             losePower();
-            assertThat(store.failureOf(CUT_OFF)).as("after %d operations", operations).isNull();
+            assertThat(store.engine().failureOf(CUT_OFF))
+                    .as("after %d operations", operations)
+                    .isNull();
             bucket().confirm(CUT_OFF, 2);
             assertThat(payloads(CUT_OFF))
                     .as("after %d operations", operations)
@@ -251,7 +254,7 @@ final class UncommittedEntriesTest {
         confirmed.put(CUT_OFF, 3L);
         device = new FaultyDevice(disk);
         store = open();
-        assertThat(store.failureOf(CUT_OFF)).isNull();
+        assertThat(store.engine().failureOf(CUT_OFF)).isNull();
         assertThat(payloads(CUT_OFF)).containsExactly("one", "right", "last");
         appendUntilSegments(3);
         awaitIndexes();
@@ -289,7 +292,8 @@ final class UncommittedEntriesTest {
                                         chain == 0 ? index == 1 ? 0 : lastDigest : chain,
                                         1,
                                         2,
-                                        TestStore.key(CUT_OFF)),
+                                        TestStore.key(CUT_OFF),
+                                        /* salt= */ 0),
                                 List.of(TestStore.event(CUT_OFF, payload)),
                                 new EventId[] {new EventId(index * 100 + term, 77)},
                                 new long[] {sequence},

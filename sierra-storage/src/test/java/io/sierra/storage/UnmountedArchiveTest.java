@@ -7,11 +7,12 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.FileDevice;
-import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.StorageUnavailableException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -38,10 +39,10 @@ final class UnmountedArchiveTest {
 
     private EventStore open(Path directory) throws IOException {
         background = new ManuallySteppedExecutors(2);
-        return EventStore.open(
+        return TestStores.open(
                 FileDevice.open(directory),
                 OPTIONS,
-                SegmentLengths.DEFAULT,
+                SegmentSizeThresholds.DEFAULT,
                 background,
                 InstantSource.system(),
                 /* seed= */ 1);
@@ -70,11 +71,11 @@ final class UnmountedArchiveTest {
     @Test
     void localSegmentsAreServedAtOnce_archivedSegmentsAfterRemount() throws IOException {
         try (EventStore store = open()) {
-            assertThat(store.recoveryFindings(0)).isEmpty();
+            assertThat(store.engine().recoveryFindings(0)).isEmpty();
             assertThat(store.append(TestEventFactory.event("größe", "more")))
                     .isInstanceOf(AppendResult.Appended.class);
             assertThatThrownBy(() -> TestStore.payloads(store, 0))
-                    .isInstanceOf(UnreachableException.class)
+                    .isInstanceOf(StorageUnavailableException.class)
                     .hasMessageContaining("is it mounted?");
 
             mount();
@@ -91,7 +92,7 @@ final class UnmountedArchiveTest {
             }
         }
         try (EventStore store = open()) {
-            assertThat(String.valueOf(store.failureOf(0))).contains("is it mounted?");
+            assertThat(String.valueOf(store.engine().failureOf(0))).contains("is it mounted?");
 
             mount();
             background.settle(100);
@@ -106,20 +107,20 @@ final class UnmountedArchiveTest {
         Files.createFile(home.resolve("mount").resolve(Archiver.MARKER));
         Path original = home.resolve("store");
         try (EventStore store = open()) {
-            while (store.bucket(0).status().segments() < 4) {
+            while (store.engine().bucket(0).status().segments() < 4) {
                 store.append(TestEventFactory.event("客户", "y".repeat(2_000)));
             }
             background.settle(100);
             ArchiveOptions options =
                     new ArchiveOptions(home.resolve("mount").toString(), Duration.ZERO);
             new Archiver(
-                            store,
+                            store.engine(),
                             FileDevice.open(original),
                             options,
                             InstantSource.system(),
-                            Duration.ZERO)
+                            new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
                     .moveWhatIsDue();
-            assertThat(store.bucket(0).archive().segments()).isEqualTo(3);
+            assertThat(store.engine().bucket(0).archive().segments()).isEqualTo(3);
         }
         Path copy = home.resolve("copy");
         try (Stream<Path> files = Files.walk(original)) {
@@ -133,7 +134,7 @@ final class UnmountedArchiveTest {
             store.erase(StreamId.of("客户"), 0, Long.MAX_VALUE);
             while (store.eraseStatus(null).problem() == null) {
                 assertThat(store.eraseStatus(null).waiting()).as("it is not erased").isOne();
-                store.bucket(0).runMaintenance();
+                store.engine().bucket(0).runMaintenance();
                 background.settle(100);
             }
             assertThat(store.eraseStatus(null).problem()).contains("another data directory");
@@ -149,7 +150,7 @@ final class UnmountedArchiveTest {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
         try (StoreFiles files = StoreFiles.open(home.resolve("store"))) {
             assertThatThrownBy(() -> new StoreCheck(files, recorder).verify(1))
-                    .isInstanceOf(UnreachableException.class);
+                    .isInstanceOf(StorageUnavailableException.class);
         }
         assertThat(recorder.findings).isEmpty();
     }

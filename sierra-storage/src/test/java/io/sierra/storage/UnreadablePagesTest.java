@@ -6,7 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
@@ -122,7 +122,8 @@ final class UnreadablePagesTest {
 
         private boolean endsWithEvents() throws IOException {
             MemorySegment bytes = MemorySegment.ofArray(Files.readAllBytes(file));
-            SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
+            SegmentId segment =
+                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().meta().storeId()));
             FrameReader frame = new FrameReader(segment, file.toString(), bytes);
             boolean hasEvents = true;
             long offset = SegmentHeader.LENGTH_BYTES;
@@ -135,7 +136,7 @@ final class UnreadablePagesTest {
 
         private void loseIndex(int rounds) throws IOException {
             fill(2 * EVENTS, rounds);
-            while (store.bucket(0).status().index().segmentTables() == 0) {
+            while (store.engine().bucket(0).status().index().segmentTables() == 0) {
                 PollingSupport.pause();
             }
             fill(0, rounds);
@@ -144,7 +145,7 @@ final class UnreadablePagesTest {
                 read(1);
                 read(0);
             }
-            assertThat(store.bucket(0).status().index().rebuilds()).isPositive();
+            assertThat(store.engine().bucket(0).status().index().rebuilds()).isPositive();
         }
 
         private void fill(int events, int rounds) throws IOException {
@@ -168,11 +169,12 @@ final class UnreadablePagesTest {
 
         /** Reads an event through every read path that a server uses. */
         private void read(int n) throws IOException {
-            ReadAhead ahead = store.reader().readAhead();
+            BatchReadPrefetcher ahead = store.engine().reader().readAhead();
             ahead.get(id(n));
             ahead.fetch();
             int[] bytes = new int[1];
-            store.reader()
+            store.engine()
+                    .reader()
                     .get(
                             id(n),
                             ahead.hint(0),

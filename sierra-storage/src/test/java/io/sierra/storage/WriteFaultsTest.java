@@ -131,7 +131,7 @@ final class WriteFaultsTest {
             assertWriteFailed(store.append(key(0), List.of(event(0, "a"))));
             assertThat(store.append(key(1), List.of(event(1, "b"))))
                     .isInstanceOf(AppendResult.Appended.class);
-            assertThat(store.reader().watermark(1)).isEqualTo(1);
+            assertThat(store.engine().reader().watermark(1)).isEqualTo(1);
             assertWriteFailed(store.append(key(0), List.of(event(0, "a"))));
         }
     }

@@ -9,9 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records the replies to all clients of a cluster, with timestamps, and checks that they are
@@ -31,6 +36,15 @@ final class ClientReplyHistory {
 
     /** Longest time between two acknowledgements, by partition. */
     private final AtomicLongArray longestGap;
+
+    /** The most recently acknowledged event of each partition's shared stream. */
+    private final Map<Integer, SharedEvent> lastShared = new ConcurrentHashMap<>();
+
+    private final AtomicReference<CompletableFuture<SharedEvent>> nextShared =
+            new AtomicReference<>(new CompletableFuture<>());
+
+    /** An acknowledged event of a partition's shared stream. */
+    record SharedEvent(int partition, UUID id, long version) {}
 
     ClientReplyHistory(int partitionCount) {
         lastAcknowledged = new AtomicLongArray(partitionCount);
@@ -55,21 +69,40 @@ final class ClientReplyHistory {
             stream(event.stream()).written(position.streamVersion(), begin, now, by);
             partition(position.partitionId()).written(position.partitionSequence(), begin, now, by);
             lengths.merge(event.stream(), position.streamVersion() + 1, Math::max);
+            if (event.stream().equals(ClusterWriter.sharedStream(position.partitionId()))) {
+                SharedEvent shared =
+                        new SharedEvent(
+                                position.partitionId(), event.id(), position.streamVersion());
+                lastShared.put(shared.partition(), shared);
+                nextShared.getAndSet(new CompletableFuture<>()).complete(shared);
+            }
         }
         int partition = positions.getFirst().partitionId();
         long last = lastAcknowledged.getAndSet(partition, now);
         longestGap.accumulateAndGet(partition, now - last, Math::max);
     }
 
-    /** Records a node's reply to a stream version query that was sent at {@code begin}. */
-    void observedLatest(String stream, long version, long begin, int node) {
-        stream(stream).observedLatest(version, begin, System.nanoTime(), "last by node " + node);
+    @Nullable SharedEvent lastShared(int partition) {
+        return lastShared.get(partition);
     }
 
-    /** Records a node's reply to a partition sequence query that was sent at {@code begin}. */
-    void observedLatestSequence(int partition, long sequence, long begin, int node) {
-        partition(partition)
-                .observedLatest(sequence, begin, System.nanoTime(), "last by node " + node);
+    /** Waits until an append to any shared stream is acknowledged. Returns null on timeout. */
+    @Nullable SharedEvent awaitShared(long timeoutMillis) throws InterruptedException {
+        try {
+            return nextShared.get().get(timeoutMillis, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            return null;
+        }
+    }
+
+    /** Records the reply to a query for a stream's version that was sent at {@code begin}. */
+    void observedLatest(String stream, long version, long begin, String source) {
+        stream(stream).observedLatest(version, begin, System.nanoTime(), source);
+    }
+
+    /** Records the reply to a query for a partition's sequence that was sent at {@code begin}. */
+    void observedLatestSequence(int partition, long sequence, long begin, String source) {
+        partition(partition).observedLatest(sequence, begin, System.nanoTime(), source);
     }
 
     /** Records an event that a node has just returned. The event's position must never change. */
@@ -132,7 +165,13 @@ final class ClientReplyHistory {
                 problems.add("was read earlier, but is missing: " + event);
             }
         }
-        histories.values().forEach(history -> history.check(problems));
+        problems.addAll(linearizabilityViolations());
         requireNoProblems(problems);
+    }
+
+    List<String> linearizabilityViolations() {
+        List<String> problems = new ArrayList<>();
+        histories.values().forEach(history -> history.check(problems));
+        return problems;
     }
 }

@@ -5,8 +5,8 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.clone.internal.CloneDirectory;
-import io.sierra.storage.internal.CloneId;
+import io.sierra.storage.clone.CloneStagingDirectory;
+import io.sierra.storage.meta.CloneId;
 import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,7 +107,7 @@ final class CloneScenario {
             throws IOException, InterruptedException {
         startWithEmptyDisk(receiver);
         ClusterNode donor = awaitDonorOf(receiver);
-        Path clone = receiver.data().resolve(CloneDirectory.PATH);
+        Path clone = receiver.data().resolve(CloneStagingDirectory.PATH);
         requireWithin(
                 TIMEOUT_SECONDS,
                 () -> segmentsIn(clone).size() >= SEGMENTS_BEFORE_KILL && secrets.areIn(clone),
@@ -164,7 +164,7 @@ final class CloneScenario {
                 TIMEOUT_SECONDS,
                 () ->
                         Files.exists(node.data().resolve(CloneId.STORE_PATH))
-                                && !Files.exists(node.data().resolve(CloneDirectory.PATH)),
+                                && !Files.exists(node.data().resolve(CloneStagingDirectory.PATH)),
                 () -> node + " has not installed a clone");
         try (FailoverClient client = clientOf(node)) {
             secrets.requireUnreadable(client);

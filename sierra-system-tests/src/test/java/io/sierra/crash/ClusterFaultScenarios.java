@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -18,7 +19,9 @@ final class ClusterFaultScenarios {
     private static final int ROUNDS_PER_CLUSTER = 12;
     private static final int MIN_PAUSE_MILLIS = 300;
     private static final int MAX_PAUSE_MILLIS = 3_000;
-    private static final int MAX_HANG_MILLIS = 20_000;
+    private static final int MAX_HANG_MILLIS = ScenarioScale.choose(5_000, 20_000);
+    private static final int SENDING_MILLIS = 200;
+    private static final int READ_TIMEOUT_MILLIS = 15_000;
     private static final int CHECK_EVERY = 5;
     private static final int DISK_MEGABYTES = 160;
 
@@ -153,12 +156,34 @@ final class ClusterFaultScenarios {
                                             ? leader
                                             : cluster.nodes().get(random.nextInt(run.nodes()));
                             long millis = 1_000L + random.nextInt(MAX_HANG_MILLIS - 1_000);
-                            node.server().signal("STOP");
-                            TimeUnit.MILLISECONDS.sleep(millis);
-                            node.server().signal("CONT");
+                            suspend(cluster, node, millis, random);
                             run.count("pauses", 1);
                             return "%s was suspended for %d ms".formatted(node, millis);
                         });
+    }
+
+    /** Suspends a node. When it resumes, each kind of read is waiting for it. */
+    private static void suspend(
+            ClusterUnderTest cluster, ClusterNode node, long millis, SplittableRandom random)
+            throws IOException, InterruptedException {
+        CountDownLatch isAboutToResume = new CountDownLatch(1);
+        for (LatestRead read : LatestRead.values()) {
+            FailoverClient client = cluster.newClient(node, READ_TIMEOUT_MILLIS);
+            var _ = client.callWithRetry(List.of("ECHO", "connected"));
+            ClusterReader reader = cluster.newReader(client);
+            int partition = random.nextInt(StoreLayout.SMALL.partitions());
+            cluster.addLoad(_ -> {
+                try (client) {
+                    isAboutToResume.await();
+                    var _ = reader.read(read, cluster.awaitShared(partition));
+                }
+            });
+        }
+        node.server().signal("STOP");
+        TimeUnit.MILLISECONDS.sleep(millis - SENDING_MILLIS);
+        isAboutToResume.countDown();
+        TimeUnit.MILLISECONDS.sleep(SENDING_MILLIS);
+        node.server().signal("CONT");
     }
 
     /** Kills a node and deletes its data, so that it must clone files or copy the logs. */

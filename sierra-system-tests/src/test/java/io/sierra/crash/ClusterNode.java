@@ -36,6 +36,7 @@ final class ClusterNode implements AutoCloseable {
         this.program = run.home();
         this.logFile = run.directory().resolve("node" + index + ".log");
         this.settings = new HashMap<>(settings);
+        this.settings.putIfAbsent("SIERRA_NODE_COUNT", "1");
         this.settings.put("SIERRA_NODE_INDEX", Integer.toString(index));
         this.settings.put("SIERRA_NETWORK_CLUSTER_ADDRESS", NodeLocation.text(place.peers()));
         this.settings.put(

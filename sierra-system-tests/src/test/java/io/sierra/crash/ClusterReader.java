@@ -5,25 +5,31 @@ import static io.sierra.crash.InvariantViolation.require;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
+import io.sierra.crash.ClientReplyHistory.SharedEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that reads from a cluster under load, and occasionally switches nodes. It queries the
- * latest stream versions and partition sequences, and scans the newest events. Scans may be stale,
- * but must be monotonic on one connection.
+ * A client that reads from a cluster under load, and occasionally switches nodes. It sends each
+ * {@link LatestRead}, preferably just after an acknowledgement, when a node is most likely to lag.
+ * It also scans the newest events, which must be monotonic on one connection in every release.
  */
 final class ClusterReader {
     private static final int MAX_PAUSE_MILLIS = 30;
+    private static final int MAX_SLOWNESS = 5;
+    private static final int ACKNOWLEDGEMENT_TIMEOUT_MILLIS = 100;
     private static final int READS_OF_CONNECTION = 50;
+    private static final Set<String> REQUEST_ERRORS = Set.of("ERR", "INVALIDARG");
 
     private final FailoverClient client;
     private final ClientReplyHistory replyHistory;
@@ -46,47 +52,71 @@ final class ClusterReader {
         this.random = random;
     }
 
-    /** Reads until {@code isStopping} is true. Pauses are multiplied by {@code slowness}. */
+    /** Reads until {@code isStopping} is true. Pauses grow with {@code slowness}. */
     void run(BooleanSupplier isStopping, int slowness) throws InterruptedException {
+        int maxPauseMillis = Math.min(slowness, MAX_SLOWNESS) * MAX_PAUSE_MILLIS;
         while (!isStopping.getAsBoolean()) {
             int partition = random.nextInt(partitionCount);
-            switch (random.nextInt(3)) {
-                case 0 -> askForVersion(partition);
-                case 1 -> askForSequence(partition);
-                default -> scan(partition);
+            if (random.nextInt(4) == 0) {
+                scan(partition);
+            } else {
+                readAfterAnAcknowledgement(partition);
             }
             if (random.nextInt(READS_OF_CONNECTION) == 0) {
                 client.failOver();
             }
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(slowness * MAX_PAUSE_MILLIS + 1));
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(maxPauseMillis + 1));
         }
         client.close();
     }
 
-    private void askForVersion(int partition) throws InterruptedException {
-        String stream = ClusterWriter.sharedStream(partition);
-        long begin = System.nanoTime();
-        RespValue reply =
-                client.call("ESVER", stream, "PARTITION_KEY", ClusterWriter.keyOf(partition));
-        if (isAnswer(reply)) {
-            replyHistory.observedLatest(stream, numberOf(reply), begin, client.node());
+    /** Reads the next acknowledged event's partition, or {@code partition} if appends stall. */
+    private void readAfterAnAcknowledgement(int partition) throws InterruptedException {
+        SharedEvent next = replyHistory.awaitShared(ACKNOWLEDGEMENT_TIMEOUT_MILLIS);
+        SharedEvent known = next != null ? next : replyHistory.lastShared(partition);
+        if (known != null) {
+            LatestRead[] reads = LatestRead.values();
+            var _ = read(reads[random.nextInt(reads.length)], known);
         }
     }
 
-    private void askForSequence(int partition) throws InterruptedException {
+    /**
+     * Sends a read, and records the reply unless the node's release allows it to be stale.
+     *
+     * @return false if the read has failed
+     */
+    boolean read(LatestRead read, SharedEvent known) throws InterruptedException {
         long begin = System.nanoTime();
-        RespValue reply = client.call("EPSEQ", partition);
-        if (isAnswer(reply)) {
-            replyHistory.observedLatestSequence(partition, numberOf(reply), begin, client.node());
+        RespValue reply = client.call(read.command(known).toArray());
+        if (reply == null) {
+            return false;
         }
+        String source = "by %s on node %d".formatted(read, client.node());
+        if (reply instanceof Failed error) {
+            require(!REQUEST_ERRORS.contains(error.code()), "%s %s", error.message(), source);
+            return false;
+        }
+        OptionalLong latest;
+        try {
+            latest = read.latestIn(reply, known);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (latest.isEmpty() || (read.isPlain() && !client.hasCurrentReads())) {
+            return true;
+        }
+        if (read.isAboutPartition()) {
+            replyHistory.observedLatestSequence(
+                    known.partition(), latest.getAsLong(), begin, source);
+        } else {
+            String stream = ClusterWriter.sharedStream(known.partition());
+            replyHistory.observedLatest(stream, latest.getAsLong(), begin, source);
+        }
+        return true;
     }
 
     private static boolean isAnswer(@Nullable RespValue reply) {
         return reply != null && !(reply instanceof Failed);
-    }
-
-    private static long numberOf(@Nullable RespValue reply) {
-        return reply instanceof RespValue.Int(long value) ? value : -1;
     }
 
     private void scan(int partition) throws InterruptedException {

@@ -4,10 +4,11 @@ import static io.sierra.crash.InvariantViolation.require;
 import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.crash.ClientReplyHistory.SharedEvent;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
-import io.sierra.server.info.ClusterInfo;
+import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -38,6 +40,7 @@ final class ClusterUnderTest implements AutoCloseable {
 
     private final ScenarioContext run;
     private final SplittableRandom random;
+    private final int partitionCount;
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final AppendLedger ledger = new AppendLedger();
     private final ClientReplyHistory replyHistory;
@@ -55,6 +58,7 @@ final class ClusterUnderTest implements AutoCloseable {
     ClusterUnderTest(ScenarioContext run, StoreLayout shape, List<NodeLocation> places) {
         this.run = run;
         this.random = run.random();
+        this.partitionCount = shape.partitions();
         this.replyHistory = new ClientReplyHistory(shape.partitions());
         List<InetSocketAddress> addresses = places.stream().map(NodeLocation::clients).toList();
         Map<String, String> settings = new HashMap<>(shape.settings());
@@ -82,12 +86,7 @@ final class ClusterUnderTest implements AutoCloseable {
         }
         for (int i = 0; i < READERS; i++) {
             int timeout = TIMEOUTS_MILLIS[i % TIMEOUTS_MILLIS.length];
-            readers.add(
-                    new ClusterReader(
-                            new FailoverClient(addresses, random.split(), timeout),
-                            replyHistory,
-                            shape.partitions(),
-                            random.split()));
+            readers.add(newReader(newClient(timeout)));
         }
     }
 
@@ -126,6 +125,25 @@ final class ClusterUnderTest implements AutoCloseable {
     FailoverClient newClient(int timeoutMillis) {
         return new FailoverClient(
                 nodes.stream().map(ClusterNode::address).toList(), random.split(), timeoutMillis);
+    }
+
+    /** Creates a client that connects only to one node. */
+    FailoverClient newClient(ClusterNode node, int timeoutMillis) {
+        return newClient(timeoutMillis).pinnedTo(node.index());
+    }
+
+    /** Creates a reader whose replies are checked with those of the other clients. */
+    ClusterReader newReader(FailoverClient client) {
+        return new ClusterReader(client, replyHistory, partitionCount, random.split());
+    }
+
+    /** Waits for an acknowledged event in a partition's shared stream, and returns the last. */
+    SharedEvent awaitShared(int partition) throws InterruptedException {
+        requireWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> replyHistory.lastShared(partition) != null,
+                () -> "the shared stream of partition " + partition + " has no event");
+        return Objects.requireNonNull(replyHistory.lastShared(partition));
     }
 
     /** Starts all nodes that are down, and waits until they are ready. */
@@ -197,7 +215,7 @@ final class ClusterUnderTest implements AutoCloseable {
         try (ScenarioConnection connection =
                 new ScenarioConnection(node.address(), STATUS_TIMEOUT_MILLIS)) {
             RespValue reply = connection.call("INFO", "cluster");
-            return ClusterInfo.parse(reply.toString()).orElse(null);
+            return ClusterInfoSection.parse(reply.toString()).orElse(null);
         } catch (IOException _) {
             return null;
         }
@@ -260,6 +278,15 @@ final class ClusterUnderTest implements AutoCloseable {
                 ? partition.voters().size() == nodes.size()
                 : status.nodeCount() == nodes.size()
                         && Set.copyOf(partition.voters()).equals(Set.copyOf(partition.wanted()));
+    }
+
+    /** Waits until every partition has acknowledged another append. */
+    void awaitAppends() throws InterruptedException {
+        long since = System.nanoTime();
+        requireWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> replyHistory.hasAcknowledgedSince(since),
+                () -> "some partition has acknowledged nothing");
     }
 
     /** Waits until every node has committed all entries that any node has committed so far. */

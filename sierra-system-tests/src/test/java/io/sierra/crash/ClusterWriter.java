@@ -208,7 +208,11 @@ final class ClusterWriter {
                 SentEvent event = attempt.events().getFirst();
                 if (PipelinedWriter.isShared(attempt)) {
                     long version = currentVersion(rejection.message());
-                    replyHistory.observedLatest(event.stream(), version, sentNanos, client.node());
+                    replyHistory.observedLatest(
+                            event.stream(),
+                            version,
+                            sentNanos,
+                            "by WRONGVER on node " + client.node());
                     model.setLength(event.stream(), version + 1);
                     attempt.rejected();
                 } else {

@@ -11,25 +11,19 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A load balancer that uses the first reachable server, and can edit commands and lose replies. */
+/** A load balancer that uses the first reachable server, and can fail polls and lose replies. */
 final class CommandProxy extends TcpProxy {
     private final Queue<String> commands = new ConcurrentLinkedQueue<>();
     private final Queue<String> pollErrors = new ConcurrentLinkedQueue<>();
-    private volatile Map<List<String>, String> redirects = Map.of();
+
     private volatile String silentFrom = "";
 
     CommandProxy(List<InetSocketAddress> servers) throws IOException {
         super(servers);
         start();
-    }
-
-    /** Replaces the stream of the given pairs of a command and a stream. */
-    void redirectStreams(Map<List<String>, String> streams) {
-        redirects = streams;
     }
 
     /** Answers the next EFEED with an error instead of forwarding the command. */
@@ -82,11 +76,8 @@ final class CommandProxy extends TcpProxy {
         }
     }
 
-    private byte[] encode(List<String> words) {
+    private static byte[] encode(List<String> words) {
         return RespConnection.encode(
-                words.stream()
-                        .map(word -> redirects.getOrDefault(List.of(words.getFirst(), word), word))
-                        .map(word -> word.getBytes(ISO_8859_1))
-                        .toList());
+                words.stream().map(word -> word.getBytes(ISO_8859_1)).toList());
     }
 }

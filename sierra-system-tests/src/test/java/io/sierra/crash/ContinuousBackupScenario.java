@@ -5,7 +5,7 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.meta.BackupTimestampFiles;
 import io.sierra.testing.LoadAwareDeadline;
 import io.sierra.testing.ServerProcess;
 import java.io.IOException;
@@ -166,7 +166,8 @@ final class ContinuousBackupScenario implements AutoCloseable {
                 WAIT_TIMEOUT_SECONDS,
                 () ->
                         cluster.nodes().stream()
-                                .flatMap(node -> LastBackup.of(node.data()).stream())
+                                .flatMap(node ->
+                                        new BackupTimestampFiles(node.data()).last().stream())
                                 .anyMatch(time::isBefore),
                 () -> "the backup has reported no recovery point");
     }
@@ -185,6 +186,7 @@ final class ContinuousBackupScenario implements AutoCloseable {
                         "--staging-dir",
                         run.directory().toString());
         builder.command().addAll(List.of("--follow", "--interval", "1", "--fold-bytes", "256KB"));
+        builder.command().addAll(List.of("--keep-days", "14"));
         return builder.redirectErrorStream(true)
                 .redirectOutput(
                         ProcessBuilder.Redirect.appendTo(

@@ -1,6 +1,5 @@
 package io.sierra.crash;
 
-import io.sierra.testing.ReleaseBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,9 +34,6 @@ final class CrashTestMain implements Callable<Integer> {
     @Option(names = "--list", description = "List the scenarios and what they need; run nothing.")
     boolean list;
 
-    @Option(names = "--list-releases", description = "List the releases to upgrade from.")
-    boolean listsReleases;
-
     @Option(
             names = "--rounds",
             defaultValue = "25",
@@ -49,14 +45,6 @@ final class CrashTestMain implements Callable<Integer> {
             defaultValue = "3",
             description = "Nodes per cluster, all with a replica; default ${DEFAULT-VALUE}.")
     int nodes;
-
-    @Option(
-            names = "--from",
-            paramLabel = "COMMIT",
-            split = ",",
-            defaultValue = ReleaseBuilder.WITH_CLUSTERS,
-            description = "Releases to upgrade from, in rotation; default ${DEFAULT-VALUE}.")
-    List<String> releases = new ArrayList<>();
 
     @Option(
             names = "--port",
@@ -93,12 +81,8 @@ final class CrashTestMain implements Callable<Integer> {
             chosen.forEach(CrashTestMain::describe);
             return 0;
         }
-        if (listsReleases) {
-            releases.forEach(System.out::println);
-            return 0;
-        }
         Path work = directory == null ? Files.createTempDirectory("crash-test") : directory;
-        ClusterOptions clusters = new ClusterOptions(nodes, releases, firstPort);
+        ClusterOptions clusters = new ClusterOptions(nodes, firstPort);
         ScenarioRunner runner =
                 new ScenarioRunner(home.toAbsolutePath().normalize(), work, clusters, System.out);
         long firstSeed = seed == null ? new Random().nextInt(1_000_000_000) : seed;

@@ -6,9 +6,9 @@ import static io.sierra.crash.InvariantViolation.requireNoProblems;
 import io.sierra.crash.EmbeddedAppendLedger.EventLocation;
 import io.sierra.crash.EmbeddedStoreMain.Fault;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.check.CheckListener;
-import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.check.StoreCheckListener;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.read.EventView;
 import java.io.BufferedReader;
@@ -160,7 +160,10 @@ final class EmbeddedStoreScenario {
         Map<String, Long> versions = new HashMap<>();
         try (EventStore store = EventStore.open(data, EmbeddedStoreMain.OPTIONS)) {
             store.setSegmentCodec(run.codec());
-            var _ = store.compressNextSegment(); // a busy application starves the background thread
+            var _ =
+                    store.engine()
+                            .compressNextSegment(); // a busy application starves the background
+            // thread
             for (int id = 0; id < store.partitioning().partitionCount(); id++) {
                 long[] next = {0};
                 store.scanPartition(
@@ -202,13 +205,13 @@ final class EmbeddedStoreScenario {
     /** Runs the checks of {@code sierradb verify}. */
     private void verify() throws IOException {
         List<String> problems = Collections.synchronizedList(new ArrayList<>());
-        CheckListener listener =
-                new CheckListener() {
+        StoreCheckListener listener =
+                new StoreCheckListener() {
                     @Override
                     public void read(long lengthBytes) {}
 
                     @Override
-                    public void found(Finding finding) {
+                    public void found(StoreCheckFinding finding) {
                         problems.add(finding.problem());
                     }
 

@@ -32,6 +32,7 @@ final class FailoverClient implements AutoCloseable {
     private final int timeoutMillis;
     private int timeoutsInARow;
     private int node;
+    private boolean isPinned;
     private long connections;
     private @Nullable ScenarioConnection connection;
 
@@ -52,6 +53,13 @@ final class FailoverClient implements AutoCloseable {
         void onReply(int index, RespValue reply) throws IOException;
     }
 
+    /** Makes a new client connect only to one node. */
+    FailoverClient pinnedTo(int index) {
+        node = index;
+        isPinned = true;
+        return this;
+    }
+
     int node() {
         return node;
     }
@@ -59,6 +67,11 @@ final class FailoverClient implements AutoCloseable {
     /** Returns the number of connections opened so far, which identifies the current connection. */
     long connections() {
         return connections;
+    }
+
+    /** Returns true if the client is connected to a node whose release has current reads. */
+    boolean hasCurrentReads() {
+        return connection != null && connection.hasCurrentReads();
     }
 
     /** Returns the reply to a command, or null if none arrived and the outcome is unknown. */
@@ -117,7 +130,7 @@ final class FailoverClient implements AutoCloseable {
 
     void failOver() {
         close();
-        if (nodes.size() > 1) {
+        if (!isPinned && nodes.size() > 1) {
             node = (node + 1 + random.nextInt(nodes.size() - 1)) % nodes.size();
         }
     }

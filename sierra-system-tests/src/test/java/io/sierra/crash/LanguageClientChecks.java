@@ -12,7 +12,6 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 
 /** What one client must do on a running server. The checks are independent of each other. */
 final class LanguageClientChecks {
@@ -97,32 +96,6 @@ final class LanguageClientChecks {
         }
     }
 
-    /** Plays a lagging 0.8.0 node, which rejects CONSISTENT, by reading from a shorter stream. */
-    void laggingNode() throws IOException, InterruptedException {
-        start("append leader-@ any 3").returns("2");
-        start("append replica-@ any 1").returns("0");
-        String leader = driver.own("leader-@");
-        String replica = driver.own("replica-@");
-        List<String> option = List.of("ESCAN", "CONSISTENT");
-        try (CommandProxy proxy = new CommandProxy(List.of(server))) {
-            proxy.redirectStreams(
-                    Map.of(
-                            option,
-                            "UNKNOWN",
-                            List.of("ESLIFE", leader),
-                            replica,
-                            List.of("ESCAN", leader),
-                            replica));
-            DriverJob job = driver.start(proxy.address(), "decide nothing 1 leader-@");
-            proxy.await("ESCAN", 3);
-            proxy.redirectStreams(Map.of(option, "UNKNOWN", List.of("ESCAN", leader), replica));
-            proxy.await("ESCAN", proxy.count("ESCAN") + 3);
-            call("EAPPEND leader-@ Other"); // the replica never catches up completely
-            start("append replica-@ any 2").returns("2");
-            job.returns("3");
-        }
-    }
-
     void silentServer() throws IOException, InterruptedException {
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
             proxy.loseRepliesFrom("EMAPPEND");
@@ -152,9 +125,10 @@ final class LanguageClientChecks {
     }
 
     void permissions() throws IOException, InterruptedException {
-        call("ACL SETUSER @ on nopass ~allowed-* allcommands");
+        call("ACL SETUSER @ on nopass ~allowed-* %R~denied-* allcommands");
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
             String user = driver.own("@:any") + "@" + proxy.address();
+            driver.start(user, "decide append 1 unreadable-@").ends("NOPERM");
             driver.start(user, "decide append 1 denied-@").ends("NOPERM");
             require(
                     proxy.count("EMAPPEND") + proxy.count("EAPPEND") == 1,

@@ -106,7 +106,6 @@ final class LanguageClientsScenario {
                         LanguageClientChecks::versions,
                         LanguageClientChecks::longTrimmedAndDeletedStreams,
                         LanguageClientChecks::lostReplies,
-                        LanguageClientChecks::laggingNode,
                         LanguageClientChecks::fullDisk,
                         LanguageClientChecks::permissions);
         // These depend on timers, so they do not compete with the others for the processors.

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 /** Partitions or slows the network between nodes for some seconds, in a random pattern. */
 final class NetworkFault implements ClusterFaultScenarios.Fault {
     private static final int MIN_MILLIS = 500;
-    private static final int MAX_MILLIS = 12_000;
+    private static final int MAX_MILLIS = ScenarioScale.choose(5_000, 12_000);
     private static final int SLOW_KILOBITS = 2_000;
 
     private final ClusterNetwork network;

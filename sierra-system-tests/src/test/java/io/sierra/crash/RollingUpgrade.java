@@ -3,23 +3,27 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 import static io.sierra.crash.InvariantViolation.requireWithin;
 
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Upgrades one cluster from an earlier release to the current version. Nodes are stopped or killed,
- * and upgraded or downgraded, at random. Meanwhile clients append, read, subscribe, consume as a
- * group, and use features that the old release lacks. Finally all nodes are upgraded, and every
- * feature must work.
+ * Upgrades one cluster from the previous release to the current version. Nodes are stopped or
+ * killed, and upgraded or downgraded, at random. Meanwhile clients append, read, subscribe, consume
+ * as a group, and enable store features. Finally all nodes are upgraded, and every feature must
+ * work.
  */
 final class RollingUpgrade {
     private static final int MIN_STEPS = 3;
@@ -28,31 +32,31 @@ final class RollingUpgrade {
     private static final int MAX_PAUSE_MILLIS = 3_000;
     private static final int MAX_ERASE_DELAY_MILLIS = 3_000;
     private static final int WAIT_TIMEOUT_SECONDS = 120;
+    private static final int READ_TIMEOUT_MILLIS = 15_000;
 
     /** Slows the clients to leave CPU time for node startups, which dominate this scenario. */
     private static final int SLOWNESS = 50;
 
     /** Disables the C2 compiler, because no process runs long enough to benefit from it. */
-    private static final Map<String, String> QUICK_START =
+    static final Map<String, String> QUICK_START =
             Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
 
     private final ScenarioContext run;
     private final Path release;
     private final ClusterUnderTest cluster;
     private final SplittableRandom random;
-    private final MixedVersionChecker mix;
+    private final Set<ClusterNode> oldNodes;
     private final VersionGatedRecordWriter newRecords;
     private final TransactionWriter transactions;
     private final List<String> history = new ArrayList<>();
 
-    private RollingUpgrade(
-            ScenarioContext run, Path release, ClusterUnderTest cluster, MixedVersionChecker mix) {
+    private RollingUpgrade(ScenarioContext run, Path release, ClusterUnderTest cluster) {
         this.run = run;
         this.release = release;
         this.cluster = cluster;
         this.random = run.random();
-        this.mix = mix;
-        this.newRecords = new VersionGatedRecordWriter(cluster, mix, random.split());
+        this.oldNodes = new HashSet<>(cluster.nodes());
+        this.newRecords = new VersionGatedRecordWriter(cluster, random.split());
         this.transactions =
                 new TransactionWriter(cluster, StoreLayout.SMALL.partitions(), random.split());
     }
@@ -64,20 +68,15 @@ final class RollingUpgrade {
      */
     static String run(ScenarioContext run, Path release, ClusterUnderTest cluster)
             throws IOException, InterruptedException {
-        // Start nodes one by one: on a slow machine, old nodes that start in isolation may never
-        // find each other.
+
         for (ClusterNode node : cluster.nodes()) {
             node.use(release, QUICK_START);
             node.launch();
             node.awaitReady();
         }
         cluster.awaitMembers();
-        MixedVersionChecker mix;
-        try (ScenarioConnection server =
-                new ScenarioConnection(cluster.nodes().getFirst().address())) {
-            mix = new MixedVersionChecker(run.nodes(), VersionGatedRecordType.unknownTo(server));
-        }
-        RollingUpgrade upgrade = new RollingUpgrade(run, release, cluster, mix);
+
+        RollingUpgrade upgrade = new RollingUpgrade(run, release, cluster);
         try (ConsumerGroupWorkload group =
                 new ConsumerGroupWorkload(
                         cluster.nodes().stream().map(ClusterNode::address).toList())) {
@@ -100,6 +99,7 @@ final class RollingUpgrade {
         cluster.addLoad(newRecords);
         cluster.addLoad(transactions);
         pause();
+        upgradeFirstNode();
         for (int steps = random.nextInt(MIN_STEPS, MAX_STEPS + 1); steps > 0; steps--) {
             newRecords.setPaused(random.nextInt(4) == 0);
             List<ClusterNode> nodes = shuffledNodes();
@@ -124,6 +124,38 @@ final class RollingUpgrade {
         upgradeAll();
     }
 
+    /**
+     * Upgrades one node, and sends it every kind of read for every partition. The previous release
+     * then leads some of the partitions, and has all other votes in the rest.
+     */
+    private void upgradeFirstNode() throws IOException, InterruptedException {
+        ClusterNode upgraded = shuffledNodes().getFirst();
+        restart(upgraded, /* toOld= */ false);
+        requireWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> leadsSomePartitions(upgraded),
+                () -> "the releases do not share the leadership");
+        try (FailoverClient client = cluster.newClient(upgraded, READ_TIMEOUT_MILLIS)) {
+            ClusterReader reader = cluster.newReader(client);
+            for (int partition = 0; partition < StoreLayout.SMALL.partitions(); partition++) {
+                for (LatestRead read : LatestRead.values()) {
+                    LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
+                    while (!reader.read(read, cluster.awaitShared(partition))) {
+                        require(!deadline.isExpired(), "%s serves no %s", upgraded, read);
+                    }
+                }
+            }
+        }
+    }
+
+    private boolean leadsSomePartitions(ClusterNode node) {
+        ClusterStatus status = cluster.status(node);
+        return status != null
+                && status.partitions().stream().anyMatch(p -> p.leader() == node.index())
+                && status.partitions().stream()
+                        .anyMatch(p -> p.leader() >= 0 && p.leader() != node.index());
+    }
+
     private List<ClusterNode> shuffledNodes() {
         List<ClusterNode> nodes = new ArrayList<>(cluster.nodes());
         Collections.shuffle(nodes, new Random(random.nextLong()));
@@ -137,7 +169,7 @@ final class RollingUpgrade {
         }
         for (ClusterNode node : nodes) {
             pause();
-            boolean isOld = mix.isOld(node.index());
+            boolean isOld = oldNodes.contains(node);
             start(node, isOld ? random.nextInt(6) == 0 : random.nextInt(3) > 0);
         }
         if (random.nextInt(4) > 0) { // otherwise the next step hits nodes that still lag
@@ -147,7 +179,7 @@ final class RollingUpgrade {
 
     private void upgradeAll() throws IOException, InterruptedException {
         for (ClusterNode node : shuffledNodes()) {
-            if (mix.isOld(node.index())) {
+            if (oldNodes.contains(node)) {
                 restart(node, /* toOld= */ false);
             }
         }
@@ -169,36 +201,17 @@ final class RollingUpgrade {
         }
     }
 
-    /** Starts a node. Falls back to the current version if the old release rejects the store. */
+    /** Starts a node with the previous release or the current version. */
     private void start(ClusterNode node, boolean asOld) throws IOException, InterruptedException {
-        if (asOld && startedOld(node)) {
-            return;
+        history.add(node.index() + (asOld ? " old" : " new"));
+        if (!asOld) {
+            oldNodes.remove(node);
+        } else if (oldNodes.add(node)) {
+            run.count("downgrades", 1);
         }
-        history.add(node.index() + " new");
-        mix.onUpgrade(node.index());
-        node.use(run.home(), settingsWithErasing());
+        node.use(asOld ? release : run.home(), settingsWithErasing());
         node.launch();
         node.awaitReady();
-    }
-
-    private boolean startedOld(ClusterNode node) throws IOException, InterruptedException {
-        history.add(node.index() + " old");
-        node.use(
-                release,
-                mix.oldReleaseKnows(VersionGatedRecordType.ERASURE)
-                        ? settingsWithErasing()
-                        : QUICK_START);
-        node.launch();
-        if (!node.server().awaitReady()) {
-            var _ = node.server().awaitExit(WAIT_TIMEOUT_SECONDS);
-            mix.onOldStartupFailure(node.index(), String.join("\n  ", node.server().log()));
-            history.add("refused");
-            run.count("stores refused by the old release", 1);
-            return false;
-        }
-        run.count("downgrades", mix.isOld(node.index()) ? 0 : 1);
-        mix.onOldStart(node.index());
-        return true;
     }
 
     private Map<String, String> settingsWithErasing() {
@@ -212,11 +225,7 @@ final class RollingUpgrade {
     private void awaitStable() throws InterruptedException {
         cluster.awaitMembers();
         cluster.awaitCaughtUp();
-        long since = System.nanoTime();
-        requireWithin(
-                WAIT_TIMEOUT_SECONDS,
-                () -> cluster.replyHistory().hasAcknowledgedSince(since),
-                () -> "some partition has acknowledged nothing");
+        cluster.awaitAppends();
         pause();
         cluster.nodes().forEach(RollingUpgrade::requireUp);
     }
@@ -225,13 +234,13 @@ final class RollingUpgrade {
         require(node.isUp(), "%s has exited unexpectedly", node);
     }
 
-    /** Waits until the cluster has accepted one more write of each feature that is new. */
+    /** Waits until the cluster has accepted one more write of each store feature. */
     private void awaitAllKinds() throws InterruptedException {
         for (VersionGatedRecordType kind : VersionGatedRecordType.values()) {
-            long before = mix.acknowledged(kind);
+            long before = newRecords.acknowledged(kind);
             requireWithin(
                     WAIT_TIMEOUT_SECONDS,
-                    () -> mix.acknowledged(kind) > before,
+                    () -> newRecords.acknowledged(kind) > before,
                     () ->
                             "upgraded nodes, whose last error was %s, take no %s"
                                     .formatted(newRecords.lastRejection(), kind));
@@ -257,7 +266,7 @@ final class RollingUpgrade {
         }
         cluster.report();
         for (VersionGatedRecordType kind : VersionGatedRecordType.values()) {
-            run.count(kind.toString(), mix.acknowledged(kind));
+            run.count(kind.toString(), newRecords.acknowledged(kind));
         }
         run.count("transactions", transactions.stored());
         run.count("events of groups", group.events());

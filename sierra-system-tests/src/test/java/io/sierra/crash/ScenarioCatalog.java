@@ -78,6 +78,11 @@ final class ScenarioCatalog {
                             ClusterFaultScenarios::pause,
                             Requirement.LINUX),
                     Scenario.of(
+                            "cluster-stale-node",
+                            "a node that has missed events runs alone; READONLY must fail the"
+                                    + " check",
+                            StaleNodeScenario::run),
+                    Scenario.of(
                             "cluster-lost-disk",
                             "a node of a cluster starts again with an empty disk",
                             ClusterFaultScenarios::wipe),
@@ -169,12 +174,16 @@ final class ScenarioCatalog {
                             ContinuousBackupScenario::run,
                             Requirement.SEAWEEDFS),
                     Scenario.of(
-                            "first-record",
-                            "the first erasure and long stream id in a mixed-version cluster",
-                            FeatureActivationScenario::run),
+                            "mixed-recovery",
+                            "three of five disks are lost in a cluster of two releases",
+                            MixedRecoveryScenario::run),
+                    Scenario.of(
+                            "skipped-release",
+                            "a rolling upgrade that skips a release is rejected",
+                            SkippedReleaseScenario::run),
                     Scenario.of(
                             "upgrade",
-                            "rolling upgrades and downgrades, under load" + " and kills",
+                            "rolling upgrades and downgrades, under load and kills",
                             UpgradeScenario::run));
 
     private ScenarioCatalog() {}

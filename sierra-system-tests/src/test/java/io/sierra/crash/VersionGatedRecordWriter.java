@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client that writes {@link VersionGatedRecordType}s through random nodes of any release: it
- * erases other writers' streams, and appends to streams with long ids. {@link MixedVersionChecker}
- * validates the replies, and {@link StoreChecker} verifies that a rejected command stored nothing.
+ * erases other writers' streams, and appends to streams with long ids. {@link StoreChecker}
+ * verifies that a rejected command stored nothing.
  */
 final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
     private static final int MAX_PAUSE_MILLIS = 400;
@@ -36,24 +37,26 @@ final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
     private final AppendLedger ledger;
     private final ClientReplyHistory replyHistory;
     private final ErasureTracker erased;
-    private final MixedVersionChecker mix;
+    private final Map<VersionGatedRecordType, Long> acknowledged = new ConcurrentHashMap<>();
     private final SplittableRandom random;
     private volatile boolean isPaused;
     private volatile String lastRejection = "nothing";
 
-    VersionGatedRecordWriter(
-            ClusterUnderTest cluster, MixedVersionChecker mix, SplittableRandom random) {
+    VersionGatedRecordWriter(ClusterUnderTest cluster, SplittableRandom random) {
         this.client = cluster.newClient(TIMEOUT_MILLIS);
         this.ledger = cluster.ledger();
         this.replyHistory = cluster.replyHistory();
         this.erased = cluster.erased();
-        this.mix = mix;
         this.random = random;
     }
 
-    /** Pauses or resumes writing, so that a fully upgraded cluster can still be downgraded. */
+    /** Pauses or resumes writing, so that the first use of a feature meets any mix of releases. */
     void setPaused(boolean paused) {
         isPaused = paused;
+    }
+
+    long acknowledged(VersionGatedRecordType kind) {
+        return acknowledged.getOrDefault(kind, 0L);
     }
 
     String lastRejection() {
@@ -92,8 +95,6 @@ final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
         }
         boolean isAll = random.nextBoolean();
         long last = isAll ? length - 1 : random.nextLong(length);
-        int node = client.node();
-        boolean wasOld = mix.isOld(node);
         RespValue reply =
                 call(
                         VersionGatedRecordType.ERASURE,
@@ -104,24 +105,17 @@ final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
                         "PARTITION_KEY",
                         key);
         if (reply instanceof Dictionary answer) {
-            // A lagging node of an old release erases only the events that it has replicated.
             require(
-                    mix.oldReleaseKnows(VersionGatedRecordType.ERASURE)
-                            || answer.number("events") > last,
+                    answer.number("events") > last,
                     "node %d leaves acknowledged events of %s, up to version %d: %s",
                     client.node(),
                     stream,
                     last,
                     answer);
             erased.onAnswer(stream, answer);
-        } else if (isRejection(reply) && !(isStop(reply) && (wasOld || mix.isOld(node)))) {
+        } else if (isRejection(reply)) {
             erased.onRejection(stream);
         }
-    }
-
-    /** Returns true for ACTORSTOPPED, after which release f8244ad8 may still apply the erasure. */
-    private static boolean isStop(@Nullable RespValue reply) {
-        return reply instanceof Failed failed && failed.code().equals("ACTORSTOPPED");
     }
 
     private void appendWithLongId(UUID key) throws IOException, InterruptedException {
@@ -142,11 +136,10 @@ final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
 
     private @Nullable RespValue call(VersionGatedRecordType kind, Object... words)
             throws InterruptedException {
-        int node = client.node();
-        mix.onSent(kind);
         RespValue reply = client.call(words);
-        mix.onEnd(kind, reply instanceof Dictionary, node);
-        if (reply instanceof Failed(String message)) {
+        if (reply instanceof Dictionary) {
+            acknowledged.merge(kind, 1L, Long::sum);
+        } else if (reply instanceof Failed(String message)) {
             lastRejection = message;
         }
         return reply;

@@ -6,10 +6,10 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.server.info.ClusterHealth;
-import io.sierra.server.info.ClusterInfo;
+import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.testing.LoadAwareDeadline;
 import java.io.File;
 import java.io.IOException;
@@ -145,7 +145,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     }
 
     private void requireTooSmallForPlainHistory(Machine machine) throws IOException {
-        long takenBytes = Files.size(machine.ballast()) + BulkWriteRule.RESERVED_BYTES;
+        long takenBytes = Files.size(machine.ballast()) + BulkWritePolicy.RESERVED_BYTES;
         long usableMegabytes = VOLUME_MEGABYTES - (takenBytes >> 20);
         run.log("%s can store %d MB", machine.node, usableMegabytes);
         require(usableMegabytes < HISTORY_MEGABYTES, "the plain history fits on %s", machine.node);
@@ -291,7 +291,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
 
     private static boolean isSettled(String info) {
         return info.contains("cluster_restart:ready")
-                && new ClusterHealth(ClusterInfo.parse(info).orElseThrow()).isSettled();
+                && new ClusterHealth(ClusterInfoSection.parse(info).orElseThrow()).isSettled();
     }
 
     /** Returns a node's INFO, or an empty string if the node does not reply. */

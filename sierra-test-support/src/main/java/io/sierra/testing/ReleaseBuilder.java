@@ -10,28 +10,21 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** Builds the server of an older commit, and keeps the build in the user's cache directory. */
+/** Builds an older commit, and keeps the build in the user's cache directory. */
 public final class ReleaseBuilder {
-    /** The commit of release 0.9.0, which must work in one cluster with the current version. */
-    public static final String PREVIOUS = "caefe3fc";
-
-    /** Comma-separated commits of the earlier releases that support clusters, newest first. */
-    public static final String WITH_CLUSTERS =
-            PREVIOUS + ",07b8c5e7,a6881184,188c6f6a,6a71eeaf,44fe331c,6e0bf516,f8244ad8,01e81964";
+    /** The commit of release 0.10.0, which must work in one cluster with the current version. */
+    public static final String PREVIOUS = "1c20d61e";
 
     private static final String JAR = "sierra-server/target/sierra-server.jar";
-
-    /** Source folder that exists only in releases with clusters. */
-    private static final String CLUSTERS =
-            "sierra-cluster/src/main/java/io/sierra/cluster/transport";
 
     /** Prints the id of commit $1 of clone $0, or nothing if git or the commit is missing. */
     private static final String RESOLVE =
             "git -C \"$0\" rev-parse --verify --short=12 \"$1^{commit}\" 2>/dev/null || true";
 
     /**
-     * Builds commit $1 of clone $0 in directory $2 with JDK $3. The first releases have no quick
-     * profile, so the script skips their tests explicitly and links both build directories.
+     * Builds modules $4 of commit $1 of clone $0 in directory $2 with JDK $3. The first releases
+     * have no quick profile, so the script skips their tests explicitly and links both build
+     * directories.
      */
     private static final String BUILD =
             """
@@ -41,7 +34,7 @@ public final class ReleaseBuilder {
             git -C "$0" archive "$1" | tar -x -C "$2.building"
             cd "$2.building"
             JAVA_HOME=$3 MAVEN_OPTS="-XX:TieredStopAtLevel=1 $MAVEN_OPTS" ./mvnw -q -Dquick \\
-              -Dmaven.test.skip -Dspotless.check.skip -pl sierra-server -am package
+              -Dmaven.test.skip -Dspotless.check.skip -pl "$4" -am package
             cd sierra-server/target
             if [ -d unchecked ]; then ln -s unchecked/lib unchecked/*.jar .; else ln -s . unchecked; fi
             mv "$2.building" "$2"
@@ -49,31 +42,37 @@ public final class ReleaseBuilder {
 
     private ReleaseBuilder() {}
 
-    /** Whether the release in this directory supports clusters. */
-    public static boolean hasClusters(Path directory) {
-        return Files.isDirectory(directory.resolve(CLUSTERS));
-    }
-
     /**
-     * Builds a release unless it exists already. Skips the test if the clone lacks the commit.
+     * Builds the server of a release unless it exists already. Skips the test if the clone lacks
+     * the commit.
      *
      * @param home the project's directory
      * @return the directory of the release
      */
-    public static synchronized Path build(Path home, String commit)
+    public static Path build(Path home, String commit) throws IOException, InterruptedException {
+        return build(home, commit, "", "sierra-server");
+    }
+
+    /** Like {@link #build(Path, String)}, but also builds the libraries for applications. */
+    public static Path buildWithLibraries(Path home, String commit)
+            throws IOException, InterruptedException {
+        return build(home, commit, "-libraries", "!sierra-bench,!sierra-system-tests");
+    }
+
+    private static synchronized Path build(Path home, String commit, String suffix, String modules)
             throws IOException, InterruptedException {
         String id = run(RESOLVE, home.toString(), commit);
         assumeTrue(!id.isEmpty(), "commit " + commit + " is not in this clone");
-        Path directory = Files.createDirectories(cache()).resolve(id);
+        Path directory = Files.createDirectories(cache()).resolve(id + suffix);
         try (FileChannel lockFile =
                 FileChannel.open(
-                        cache().resolve(id + ".lock"),
+                        cache().resolve(id + suffix + ".lock"),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.WRITE)) {
             lockFile.lock(); // another process may be building the same commit
             if (!Files.exists(directory.resolve(JAR))) {
                 String jdk = System.getProperty("java.home");
-                run(BUILD, home.toString(), id, directory.toString(), jdk);
+                run(BUILD, home.toString(), id, directory.toString(), jdk, modules);
             }
         }
         return directory;

@@ -97,10 +97,6 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    public @Nullable InetSocketAddress addressIfReady() {
-        return address;
-    }
-
     /** Returns the address for clients. Fails until the server is ready. */
     public InetSocketAddress address() {
         return Objects.requireNonNull(address, "the server is not ready");

@@ -16,8 +16,6 @@ import org.junit.platform.launcher.TestIdentifier;
  * an assumption. {@code .ci/run} collects these lines. JUnit loads this listener as a service.
  */
 public final class SkippedTestPrinter implements TestExecutionListener {
-    static final String PREFIX = "SKIPPED: ";
-
     private final PrintStream console;
 
     /** Prints to the standard error of the process, which Maven does not redirect. */
@@ -31,12 +29,8 @@ public final class SkippedTestPrinter implements TestExecutionListener {
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        print(nameOf(test), reason);
-    }
-
-    void print(String name, String reason) {
         String oneLine = reason.replace("Assumption failed: ", "").strip().replaceAll("\\s+", " ");
-        console.println(PREFIX + name + ": " + oneLine);
+        console.println("SKIPPED: " + nameOf(test) + ": " + oneLine);
     }
 
     @Override

@@ -1,6 +1,8 @@
 /**
- * Support for the tests of all modules. The annotations assign a test to a tier; a test without one
- * is a unit test. {@code docs/internals/testing.md} describes the tiers.
+ * Shared support for SierraDB's own tests: server processes, a fault-injecting proxy, builds of
+ * earlier releases, and JUnit extensions. Annotations such as {@link IntegrationTest} and {@link
+ * SystemTest} assign a test to a tier, which decides when it runs; a test without one is a unit
+ * test. See docs/internals/testing.md.
  */
 @NullMarked
 package io.sierra.testing;

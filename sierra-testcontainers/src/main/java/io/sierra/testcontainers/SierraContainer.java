@@ -23,6 +23,7 @@ public final class SierraContainer extends GenericContainer<SierraContainer> {
     public SierraContainer(DockerImageName image) {
         super(image);
         addExposedPort(PORT);
+        addEnv("SIERRA_ACCESS_PROTECTED_MODE", "false"); // the test connects from outside
         setWaitStrategy(Wait.forLogMessage(".*ready to receive connections.*\\n", 1));
     }
 

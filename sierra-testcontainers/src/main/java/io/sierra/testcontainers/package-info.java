@@ -1,6 +1,6 @@
 /**
- * Runs a SierraDB server in a container, for the tests of an application. Start with {@link
- * io.sierra.testcontainers.SierraContainer}.
+ * A Testcontainers module that runs a real SierraDB server in a container, for an application's
+ * integration tests. See {@link SierraContainer}.
  */
 @NullMarked
 package io.sierra.testcontainers;

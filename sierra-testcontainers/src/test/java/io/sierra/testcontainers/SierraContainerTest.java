@@ -2,6 +2,7 @@ package io.sierra.testcontainers;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.model.Bind;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 import redis.clients.jedis.Jedis;
 
 /** Tests containers with the image of this build. */
@@ -54,6 +57,24 @@ class SierraContainerTest {
             }
         } finally {
             docker.removeVolumeCmd(volume).exec();
+        }
+    }
+
+    @Test
+    void imageWithoutSettings_rejectsTheHost_andDeclaresItsVolume() throws Exception {
+        try (GenericContainer<?> container = new GenericContainer<>(image)) {
+            container.withExposedPorts(9090);
+            container.waitingFor(Wait.forLogMessage(".*ready to receive connections.*\\n", 1));
+            container.start();
+
+            try (Jedis client = new Jedis(container.getHost(), container.getMappedPort(9090))) {
+                assertThatThrownBy(client::ping)
+                        .hasMessageStartingWith("DENIED")
+                        .hasMessageEndingWith("-e SIERRA_ACCESS_PROTECTED_MODE=false sierradb");
+            }
+            assertThat(container.execInContainer("healthcheck.sh").getExitCode()).isZero();
+            assertThat(container.getContainerInfo().getMounts())
+                    .anyMatch(mount -> new Volume("/app/data").equals(mount.getDestination()));
         }
     }
 

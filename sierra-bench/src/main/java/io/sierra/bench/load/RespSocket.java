@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A connection that sends commands and skips the frames of the replies without keeping them, to
- * make the client as cheap as possible. Supports RESP2 and RESP3.
+ * A minimal RESP2 and RESP3 connection for load generators. It skips over replies instead of
+ * parsing them into objects, so that the client's cost barely affects a measurement.
  */
 final class RespSocket implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;

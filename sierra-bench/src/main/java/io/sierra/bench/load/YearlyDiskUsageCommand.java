@@ -7,8 +7,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -88,7 +88,7 @@ final class YearlyDiskUsageCommand implements Callable<Integer> {
                                             new byte[0])));
                 }
                 appends.forEach(append -> requireStored(append.join()));
-                ends.add(events.reader().watermarks(events.partitioning()));
+                ends.add(events.engine().reader().watermarks(events.partitioning()));
                 if (hasRule && day > KEPT_DAYS) {
                     expire(events, ends.get(day - KEPT_DAYS - 1), ends.get(day - KEPT_DAYS));
                 }
@@ -124,9 +124,9 @@ final class YearlyDiskUsageCommand implements Callable<Integer> {
         IntStream.range(0, ends.length)
                 .mapToObj(id ->
                         events.appendAsync(
-                                Erasure.keyOf(id),
+                                Tombstone.keyOf(id),
                                 List.of(
-                                        ExpiryOrders.prefix(
+                                        ExpiryTombstoneFactory.prefix(
                                                 id, EXPIRING, List.of(), firsts[id], ends[id]))))
                 .toList()
                 .forEach(append -> requireStored(append.join()));

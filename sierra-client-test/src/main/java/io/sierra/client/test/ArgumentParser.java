@@ -1,7 +1,8 @@
 package io.sierra.client.test;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.client.test.MemoryStore.CommandException;
+import io.sierra.client.test.InMemoryEventStore.CommandException;
+import io.sierra.protocol.argument.TimeArgument;
 import io.sierra.protocol.id.PartitionKey;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -15,8 +16,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Parses the arguments of a command one by one, with the server's default limits. */
+/**
+ * Parses the arguments of a command for the in-memory test store, one by one, with the real
+ * server's default limits.
+ */
 final class ArgumentParser {
     private static final int MAX_WORDS = 1 << 20;
     private static final int MAX_WORD_BYTES = 32 << 20;
@@ -60,11 +65,25 @@ final class ArgumentParser {
         return next < words.size();
     }
 
+    /** Returns true if one of the remaining arguments is the keyword. */
+    boolean contains(String keyword) {
+        return words.subList(next, words.size()).stream()
+                .anyMatch(
+                        word -> keyword.equalsIgnoreCase(new String(word, StandardCharsets.UTF_8)));
+    }
+
     /** Returns the error for an unexpected or missing argument. */
     CommandException unexpected(String expected) {
         return new CommandException(
                 "INVALIDARG unexpected %s: expected %s"
                         .formatted(hasNext() ? "string" : "end of input", expected));
+    }
+
+    /** Rejects the command if there is a problem. */
+    static void refuse(@Nullable String problem) throws CommandException {
+        if (problem != null) {
+            throw new CommandException("INVALIDARG " + problem);
+        }
     }
 
     void requireEnd() throws CommandException {
@@ -87,6 +106,11 @@ final class ArgumentParser {
             throw unexpected(expected);
         }
         return words.get(next++);
+    }
+
+    /** Returns the argument {@code ahead} places after the next, or null if absent. */
+    byte @Nullable [] peek(int ahead) {
+        return next + ahead < words.size() ? words.get(next + ahead) : null;
     }
 
     /** Returns true if the next argument is this option, ignoring case. */
@@ -135,7 +159,10 @@ final class ArgumentParser {
         String word = next("time after " + option);
         try {
             if (isNumber(word)) {
-                return new BigInteger(word).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+                long millis =
+                        new BigInteger(word).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+                refuse(TimeArgument.problemWith(option, millis));
+                return millis;
             }
             return word.indexOf('T') < 0
                     ? LocalDate.parse(word).atStartOfDay(ZoneOffset.UTC).toInstant().toEpochMilli()
@@ -183,14 +210,14 @@ final class ArgumentParser {
                     .matches()) { // as in the server, a UUID is not hashed as a tag
                 return PartitionKey.of(UUID.fromString(tag));
             }
-            return MemoryStore.keyOf(word, /* named= */ null);
+            return InMemoryEventStore.keyOf(word, /* named= */ null);
         }
         next--;
         return PartitionKey.of(uuid("partition key"));
     }
 
     /** Reads a partition number, or a partition key and returns its partition. */
-    int partition(MemoryStore store) throws CommandException {
+    int partition(InMemoryEventStore store) throws CommandException {
         String word = next("partition id or key");
         if (!isNumber(word)) {
             next--;

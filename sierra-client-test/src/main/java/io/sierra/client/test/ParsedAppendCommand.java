@@ -2,14 +2,16 @@ package io.sierra.client.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.client.test.MemoryStore.CommandException;
-import io.sierra.client.test.MemoryStore.NewEvent;
+import io.sierra.client.test.InMemoryEventStore.CommandException;
+import io.sierra.client.test.InMemoryEventStore.NewEvent;
+import io.sierra.protocol.argument.MistypedAppendCheck;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreamWriteGuard;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,9 +19,15 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A parsed {@code EAPPEND} or {@code EMAPPEND} command. */
+/**
+ * An append command ({@code EAPPEND} or {@code EMAPPEND}) as the in-memory test store has parsed
+ * it.
+ */
 record ParsedAppendCommand(
-        PartitionKey key, List<NewEvent> events, boolean isSingle, List<MemoryStore.Check> checks) {
+        PartitionKey key,
+        List<NewEvent> events,
+        boolean isSingle,
+        List<InMemoryEventStore.Check> checks) {
     private static final Set<String> OPTIONS =
             Set.of(
                     "EVENT_ID",
@@ -33,7 +41,7 @@ record ParsedAppendCommand(
         if (command.equals("EAPPEND")) {
             EventBuilder event = new EventBuilder(words, /* isSingle= */ true);
             words.requireEnd();
-            PartitionKey key = MemoryStore.keyOf(event.stream, event.key);
+            PartitionKey key = InMemoryEventStore.keyOf(event.stream, event.key);
             return new ParsedAppendCommand(
                     key, List.of(event.toEvent(key)), /* isSingle= */ true, List.of());
         }
@@ -42,17 +50,32 @@ record ParsedAppendCommand(
         Set<UUID> ids = new HashSet<>();
         do {
             EventBuilder draft = new EventBuilder(words, /* isSingle= */ false);
-            NewEvent event = draft.toEvent(MemoryStore.keyOf(draft.stream, key));
+            NewEvent event = draft.toEvent(InMemoryEventStore.keyOf(draft.stream, key));
             if (!ids.add(event.id())) {
                 throw new CommandException(
                         "INVALIDARG event id " + event.id() + " occurs twice in one transaction");
             }
             events.add(event);
+            refuseMistakeAsNextStream(words, draft.stream);
         } while (words.hasNext() && !words.isLast("IF_EXISTS"));
-        MemoryStore.Check exists =
-                new MemoryStore.Check(events.get(0).stream(), ExpectedVersion.exists());
+        InMemoryEventStore.Check exists =
+                new InMemoryEventStore.Check(events.get(0).stream(), ExpectedVersion.exists());
         return new ParsedAppendCommand(
                 key, events, /* isSingle= */ false, words.hasNext() ? List.of(exists) : List.of());
+    }
+
+    private static void refuseMistakeAsNextStream(ArgumentParser words, String previous)
+            throws CommandException {
+        byte[] next = words.peek(0);
+        if (next != null
+                && !Arrays.equals(next, previous.getBytes(UTF_8))
+                && !isVerbatim(words.peek(2))) {
+            ArgumentParser.refuse(MistypedAppendCheck.problemWithNextStream(next, words.peek(1)));
+        }
+    }
+
+    private static boolean isVerbatim(byte @Nullable [] word) {
+        return Arrays.equals(word, MistypedAppendCheck.VERBATIM.getBytes(UTF_8));
     }
 
     static ExpectedVersion expectedIn(ArgumentParser words) throws CommandException {
@@ -81,8 +104,16 @@ record ParsedAppendCommand(
         private EventBuilder(ArgumentParser words, boolean isSingle) throws CommandException {
             stream = words.next("stream id");
             name = words.eventName();
+            boolean isVerbatim =
+                    isVerbatim(words.peek(0)) && words.skipIf(MistypedAppendCheck.VERBATIM);
+            if (!isVerbatim) {
+                ArgumentParser.refuse(
+                        MistypedAppendCheck.problemWithEvent(
+                                stream.getBytes(UTF_8), name.getBytes(UTF_8), words.peek(0)));
+            }
             if (isSingle && words.hasNext() && OPTIONS.stream().noneMatch(words::isNext)) {
                 payload = words.bytes("payload");
+                ArgumentParser.refuse(MistypedAppendCheck.problemWithPositionalPayload(payload));
                 given.add("PAYLOAD");
             }
             for (String option = take(words); !option.isEmpty(); option = take(words)) {
@@ -127,21 +158,19 @@ record ParsedAppendCommand(
         /** Rejects events that only the server may write. */
         private void requireAllowed(PartitionKey streamKey) throws CommandException {
             String problem =
-                    OwnEvents.problemWith(
+                    SystemStreamWriteGuard.problemWith(
                             StreamId.of(stream),
                             streamKey,
                             name.getBytes(UTF_8),
                             payload,
                             metadata,
                             /* isCopy= */ id != null && timestampMillis != NewEvent.NOW);
-            if (problem != null) {
-                throw new CommandException("INVALIDARG " + problem);
-            }
+            ArgumentParser.refuse(problem);
         }
     }
 
-    void answer(List<MemoryEvent> stored, ReplyBuilder out) {
-        MemoryEvent first = stored.get(0);
+    void answer(List<InMemoryEvent> stored, ReplyBuilder out) {
+        InMemoryEvent first = stored.get(0);
         if (isSingle) {
             out.map(6);
             out.simple("event_id").simple(first.id());
@@ -158,7 +187,7 @@ record ParsedAppendCommand(
         out.simple("first_partition_sequence").number(first.sequence());
         out.simple("last_partition_sequence").number(stored.get(stored.size() - 1).sequence());
         out.simple("events").array(stored.size());
-        for (MemoryEvent event : stored) {
+        for (InMemoryEvent event : stored) {
             out.map(4);
             out.simple("event_id").simple(event.id());
             out.simple("stream_id").bulk(event.stream());

@@ -140,15 +140,5 @@ public final class Scenario<C, S, E> {
                         "expected %s with \"%s\"".formatted(type.getSimpleName(), text), rejection);
             }
         }
-
-        /**
-         * The former name of {@link #thenRejected}.
-         *
-         * @deprecated use {@link #thenRejected}
-         */
-        @Deprecated
-        public void thenRefused(Class<? extends RuntimeException> type, String text) {
-            thenRejected(type, text);
-        }
     }
 }

@@ -51,7 +51,7 @@ public final class TestStore {
             return SierraClient.builder().nodes(nodes.split(",", -1)).connect();
         }
         try {
-            MemoryServer server = new MemoryServer();
+            InMemoryServer server = new InMemoryServer();
             return SierraClient.builder().nodes(server.address()).onClose(server::close).connect();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

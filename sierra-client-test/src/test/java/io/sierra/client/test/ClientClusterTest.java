@@ -1,6 +1,7 @@
 package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
@@ -8,6 +9,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
+import io.sierra.client.UnavailableException;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
@@ -25,8 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -154,20 +154,18 @@ class ClientClusterTest {
                 orders.append("order-a", ExpectedVersion.any(), PLACED);
                 balancer.redirect(socketOf(cluster, 1));
                 assertThat(orders.read("order-a")).hasSize(1);
-                assertThat(hasServed(cluster, 1, "epseq")).isTrue();
                 appendAndRead(client);
                 List<CompletableFuture<? extends List<?>>> reads = new ArrayList<>();
                 for (int i = 0; i < STREAMS; i++) {
                     orders.append("order-" + i, ExpectedVersion.any(), PLACED);
                 }
-                for (int i = 0; i < STREAMS; i++) { // concurrent reads share their barriers
+                for (int i = 0; i < STREAMS; i++) {
                     reads.add(orders.read("order-" + i).listAsync());
                 }
                 assertThat(reads).allSatisfy(read -> assertThat(read.join()).hasSize(2));
 
                 TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
                 assertThat(raw.read("order-b")).isEmpty();
-                long barriers = barriersAt(cluster, 1);
                 // Another application's event arrives through a subscription on node 2.
                 try (RespClient other = cluster.connect(2)) {
                     other.call("EAPPEND", "order-b", "Placed");
@@ -179,48 +177,34 @@ class ClientClusterTest {
                                 .start(_ -> seen.complete(raw.read("order-b").stream().count()))) {
                     assertThat(seen.get(1, TimeUnit.MINUTES)).isOne();
                 }
-                assertThat(barriersAt(cluster, 1)).isGreaterThan(barriers);
+                assertThat(hasServed(cluster, 1, "epseq")).isFalse();
             }
         }
     }
 
     @Test
-    void behindALoadBalancer_readsContinueWithoutAQuorum() throws Exception {
+    void lastSurvivor_servesOnlyLocalReads() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, NODES, NODES)) {
             cluster.appendTimeout = Duration.ofSeconds(2);
             cluster.startAll();
-            try (FaultyProxy balancer = new FaultyProxy(socketOf(cluster, 0));
-                    SierraClient client =
-                            SierraClient.builder()
-                                    .nodes(balancer.address())
-                                    .timeout(Duration.ofMinutes(1))
-                                    .connect()) {
-                TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+            SierraClient.Builder builder = SierraClient.builder().nodes(cluster.address(1));
+            try (SierraClient current = builder.timeout(Duration.ofSeconds(3)).connect();
+                    SierraClient local =
+                            builder.timeout(Duration.ofMinutes(1)).localReads().connect()) {
+                TypedEvents<OrderFixture.Event> orders = local.store(OrderFixture.TYPES);
                 Appended appended = orders.append("s", ExpectedVersion.any(), PLACED);
-                try (RespClient other = cluster.connect(1)) {
-                    String partition = String.valueOf(appended.partition());
-                    ProcessorTest.await(() -> !other.call("EPSEQ", partition).startsWith("-"));
-                }
-                // A raw command may concern any partition, so all other nodes now need a barrier.
-                client.command("DBSIZE").join();
-                balancer.redirect(socketOf(cluster, 1));
+                assertThat(orders.read("s").notBefore(appended)).hasSize(1);
+                RealCluster.await(
+                        "the node has the event", () -> orders.read("s").stream().count() == 1);
+
                 cluster.stop(0);
                 cluster.stop(2);
+
                 assertThat(orders.read("s")).hasSize(1);
+                assertThatThrownBy(
+                                () -> current.store(OrderFixture.TYPES).read("s").stream().count())
+                        .isInstanceOf(UnavailableException.class);
             }
-        }
-    }
-
-    private static long callsOf(RespClient operator, String command) throws IOException {
-        Matcher calls =
-                Pattern.compile("cmdstat_" + command + ":calls=(\\d+)")
-                        .matcher(operator.call("INFO", "commandstats"));
-        return calls.find() ? Long.parseLong(calls.group(1)) : 0;
-    }
-
-    private static long barriersAt(RealCluster cluster, int node) throws IOException {
-        try (RespClient operator = cluster.connect(node)) {
-            return callsOf(operator, "epseq");
         }
     }
 

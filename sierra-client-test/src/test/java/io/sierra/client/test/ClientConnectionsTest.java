@@ -18,7 +18,7 @@ import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.UnreadableEventException;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
@@ -100,34 +100,6 @@ class ClientConnectionsTest {
             }
         }
         assertThat(log).filteredOn(line -> line.contains("starts from the first event")).hasSize(1);
-    }
-
-    @Test
-    void reads_selectFields_unlessTheConnectedNodeRejectsThem() {
-        try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
-            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
-            orders.append("s", ExpectedVersion.any(), PLACED);
-            List<Recorded<OrderFixture.Event>> selected = orders.read("s").stream().toList();
-            assertThat(selected).hasSize(1);
-
-            // A rejection for another reason does not turn the option off.
-            assertThatThrownBy(() -> orders.readPartition(60_000).stream().toList())
-                    .isInstanceOf(RefusedException.class);
-            assertThat(orders.read("s")).hasSize(1);
-            assertThat(proxy.requestsWithFields).hasValue(3);
-
-            proxy.hidesFields = true;
-            assertThat(orders.read("s").listAsync().join()).isEqualTo(selected);
-            assertThat(orders.read("s")).containsExactlyElementsOf(selected);
-            assertThat(proxy.requestsWithFields).hasValue(4);
-
-            proxy.hidesFields = false;
-            proxy.cut();
-            assertThat(orders.read("s")).hasSize(1); // may be sent before the cut is noticed
-            proxy.requestsWithFields.set(0);
-            assertThat(orders.read("s")).containsExactlyElementsOf(selected);
-            assertThat(proxy.requestsWithFields).hasValue(1);
-        }
     }
 
     @Test
@@ -220,7 +192,8 @@ class ClientConnectionsTest {
     @Test
     void loginRejectedByOneNode_failsOverToAnother() throws IOException {
         try (RealServer guarded =
-                new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
+                new RealServer(
+                        s -> s.access = new AccessControlOptions("secret", null, null, true))) {
             String closed = "127.0.0.1:" + guarded.address().getPort();
             for (int i = 0; i < 10; i++) { // the client starts at a random node
                 try (SierraClient client =

@@ -21,6 +21,8 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -243,31 +245,76 @@ class ClientErasureTest {
     }
 
     @Test
-    void eraseCommand_includesSnapshots_onlyForTheWholeStream() throws IOException {
+    void eraseCommand_includesSnapshots_alsoForARange() throws IOException {
         String tagged = "{" + stream + "}";
         orders.append(tagged, ExpectedVersion.any(), PLACED);
         orders.append(tagged + "~", ExpectedVersion.any(), PLACED);
 
         client.command("EERASE", tagged, 0, 0).join();
-        assertThat(progressOf(tagged, "snapshots_remain")).isOne();
-        client.command("EERASE", tagged, "-", "+").join();
 
         assertThat(orders.read(tagged + "~")).isEmpty();
         assertThat(progressOf(tagged, "snapshots_remain")).isZero();
-        assertThat(progressOf(tagged, "waiting")).isEqualTo(3);
+        assertThat(progressOf(tagged, "waiting")).isEqualTo(2);
     }
 
     @Test
-    void snapshotsUnderTheirOwnKey_areReportedButNotErased() throws IOException {
+    void snapshotsUnderTheirOwnKey_areErased() throws IOException {
         orders.append(stream, ExpectedVersion.any(), PLACED);
         client.command("EAPPEND", stream + "~", "Snapshot", "state").join();
         client.command("EAPPEND", stream + "~", "Other", "unrelated").join();
 
         client.command("EERASE", stream, "-", "+").join();
 
-        assertThat(progressOf(stream, "snapshots_remain")).isOne();
-        client.command("EERASE", stream + "~", 0, 0).join();
         assertThat(progressOf(stream, "snapshots_remain")).isZero();
+    }
+
+    @Test
+    void snapshotsUnderTheirOwnKey_belongToTheStreamUnderTheDefaultKey() throws IOException {
+        String other = otherPartitionThan(stream);
+        append(1);
+        client.command("EAPPEND", stream + "~", "Snapshot", "state").join();
+        client.command("EAPPEND", stream, "Placed", "{}", "PARTITION_KEY", other).join();
+
+        client.command("EERASE", stream, "-", "+", "PARTITION_KEY", other).join();
+
+        assertThat(progressOf(stream, "snapshots_remain")).isOne();
+    }
+
+    @Test
+    void rangeWithoutEvents_keepsTheSnapshots() throws IOException {
+        String key = StreamId.of(stream).defaultPartitionKey().toString();
+        append(3);
+        client.command("EAPPEND", stream + "~", "Snapshot", "state", "PARTITION_KEY", key).join();
+
+        assertThatThrownBy(() -> client.erase(stream, 2, 1, request))
+                .hasMessageContaining("is reversed");
+        assertThatThrownBy(() -> client.command("EERASE", stream, 3, 3).join())
+                .hasMessageContaining("last version is 2");
+        assertThat(client.erase(stream, 3, 3, request).events()).isZero();
+
+        assertThat(progressOf(stream, "snapshots_remain")).isOne();
+        assertThat(progressOf(stream, "waiting")).isZero();
+        assertThat(client.isErasedFromFiles(stream)).isFalse();
+    }
+
+    @Test
+    void erase_failsIfTheIdHasEventsUnderAnotherKey() {
+        String key = StreamId.of(stream).defaultPartitionKey().toString();
+        String other = otherPartitionThan(stream);
+        orders.append(stream, ExpectedVersion.any(), PLACED);
+        client.command("EAPPEND", stream, "Placed", "{}", "PARTITION_KEY", other).join();
+
+        assertThatThrownBy(() -> client.erase(stream, CommandId.of("request 1")))
+                .hasMessageContainingAll(key, other);
+
+        client.command("EERASE", stream, "-", "+", "PARTITION_KEY", other).join();
+        assertThat(client.erase(stream, CommandId.of("request 1")).events()).isOne();
+    }
+
+    /** Returns a key whose hash differs in the lowest bit from that of the stream's default key. */
+    private static String otherPartitionThan(String stream) {
+        int hash = StreamId.of(stream).defaultPartitionKey().hash();
+        return SystemStreams.keyOfOrders(hash ^ 1).toString().replaceFirst("^6", "1");
     }
 
     private long progressOf(String id, String field) throws IOException {

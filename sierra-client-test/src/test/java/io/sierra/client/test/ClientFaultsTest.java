@@ -14,7 +14,7 @@ import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.ThreadGate;
 import io.sierra.testing.SystemTest;
@@ -108,7 +108,8 @@ class ClientFaultsTest {
     @Test
     void connect_missingOrWrongPassword_failsImmediately() throws IOException {
         try (RealServer guarded =
-                new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
+                new RealServer(
+                        s -> s.access = new AccessControlOptions("secret", null, null, true))) {
             SierraClient.Builder builder =
                     SierraClient.builder().nodes("127.0.0.1:" + guarded.address().getPort());
             assertThatThrownBy(builder::connect)
@@ -181,10 +182,10 @@ class ClientFaultsTest {
     @Test
     void append_waitingForLeader_doesNotBlockOtherPartitions() throws IOException {
         ThreadGate leader = new ThreadGate();
-        MemoryStore store =
-                new MemoryStore() {
+        InMemoryEventStore store =
+                new InMemoryEventStore() {
                     @Override
-                    List<MemoryEvent> append(
+                    List<InMemoryEvent> append(
                             PartitionKey key, List<Check> checks, List<NewEvent> events)
                             throws CommandException {
                         if (events.getFirst().stream().equals("waits")) {
@@ -193,7 +194,7 @@ class ClientFaultsTest {
                         return super.append(key, checks, events);
                     }
                 };
-        try (MemoryServer lone = new MemoryServer(store);
+        try (InMemoryServer lone = new InMemoryServer(store);
                 SierraClient client = SierraClient.builder().nodes(lone.address()).connect()) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             leader.close();

@@ -132,7 +132,7 @@ class ClientManualTest {
         while (program.find() && !program.group(1).contains("void main(")) {
             // Skip the examples that are not complete programs.
         }
-        try (MemoryServer server = new MemoryServer()) {
+        try (InMemoryServer server = new InMemoryServer()) {
             Path source = folder.resolve("Orders.java");
             Path log = folder.resolve("log");
             Files.writeString(source, program.group(1).replace("localhost:9090", server.address()));
@@ -237,7 +237,7 @@ class ClientManualTest {
     void appendAndReadExamples_run() throws IOException {
         BigDecimal total = BigDecimal.TEN;
         Instant noon = Instant.now().plusSeconds(60);
-        try (MemoryServer server = new MemoryServer()) {
+        try (InMemoryServer server = new InMemoryServer()) {
             String node = server.address();
             try (SierraClient client = SierraClient.builder().nodes(node).connect()) {
                 TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);

@@ -13,8 +13,8 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.connection.TlsEntrance;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.connection.TlsEndpoint;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
@@ -38,11 +38,11 @@ class ClientTlsTest {
     private static SierraServer start(LocalNode node, TestTlsIdentity identity) throws Exception {
         TlsFiles tls = new TlsFiles(identity.certificate(), identity.key(), null, null);
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        return SierraServer.start(
+        return TestServer.startOn(
                 node,
                 new TestServer.Settings().toOptions(),
-                AccessOptions.OPEN,
-                new TlsEntrance(anyPort, false, TlsContext.of(tls)));
+                AccessControlOptions.OPEN,
+                new TlsEndpoint(anyPort, false, TlsContext.of(tls)));
     }
 
     private static int portOf(SierraServer server) {

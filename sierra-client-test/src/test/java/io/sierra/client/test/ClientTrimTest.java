@@ -17,11 +17,14 @@ import io.sierra.client.Processor;
 import io.sierra.client.Processor.EventHandler;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
+import io.sierra.client.RefusedException;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
+import io.sierra.client.TrimMode;
 import io.sierra.client.Trimmed;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
@@ -117,13 +120,48 @@ class ClientTrimTest {
     }
 
     @Test
-    void trimBefore_rejectsATimestamp_butNotOtherVersionsBeyondTheEnd() {
+    void trimBefore_rejectsAVersionBeyondTheEnd() {
         append(2);
-        long yesterday = newestMillis() - Duration.ofDays(1).toMillis();
 
-        assertThatThrownBy(() -> client.trimBefore(STREAM, yesterday))
-                .hasMessageContaining("looks like a timestamp");
-        assertThat(client.trimBefore(STREAM, Long.MAX_VALUE).events()).isEqualTo(2);
+        assertThatThrownBy(() -> client.trimBefore(STREAM, 3, TrimMode.FORCE))
+                .hasMessageContaining("beyond the end of the stream");
+        assertThat(client.trimBefore(STREAM, 2).events()).isEqualTo(2);
+    }
+
+    @Test
+    void trim_ofUnacknowledgedEvents_requiresForce() {
+        append(3);
+        if (server != null) {
+            client.command("XGROUP", "CREATE", STREAM, "mail", "0").join();
+            assertThatThrownBy(this::delete)
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageStartingWith("UNACKED");
+        }
+
+        assertThat(client.trim(STREAM, 2, TrimMode.FORCE).events()).isOne();
+        assertThat(client.trimBefore(STREAM, 2, TrimMode.FORCE).events()).isOne();
+        assertThat(client.trimAll(STREAM, CommandId.of("1"), TrimMode.FORCE).events()).isOne();
+    }
+
+    @Test
+    void repeatedDeletion_ignoresAStreamUnderAnotherKey() {
+        String key = StreamId.of("cart").defaultPartitionKey().toString();
+        client.command("EAPPEND", "keyed", "Added").join();
+        client.command("EAPPEND", "keyed", "Added", "PARTITION_KEY", key).join();
+
+        assertThat(client.trimAll("keyed", CommandId.of("1")).events()).isOne();
+        assertThat(client.trimAll("keyed", CommandId.of("2")).events()).isZero();
+    }
+
+    @Test
+    void trim_findsSnapshots_andNamesAnyOtherKey() {
+        String key = StreamId.of("cart").defaultPartitionKey().toString();
+        client.command("EAPPEND", "cart~", "Snapshot", "PARTITION_KEY", key).join();
+        client.command("EAPPEND", "keyed", "Added", "PARTITION_KEY", key).join();
+
+        assertThat(client.trim("cart~", 0).events()).isOne();
+        assertThatThrownBy(() -> client.trim("keyed", 0))
+                .hasMessageEndingWith("add PARTITION_KEY " + key);
     }
 
     @Test
@@ -384,6 +422,23 @@ class ClientTrimTest {
                 .endsWith(
                         "\"all\":true,\"latest_time\":%d,\"previous\":0,\"user\":\"default\"}"
                                 .formatted(latest));
+    }
+
+    @Test
+    void userWhoMayNotReadSnapshots_canStillHandleCommands() {
+        assumeTrue(server != null, "not applicable to the in-memory store, which has no users");
+        client.command("ACL", "SETUSER", "bob", "on", ">pw", "~" + STREAM, "+@all").join();
+        String node = "127.0.0.1:" + Objects.requireNonNull(server).address().getPort();
+        try (SierraClient bob = SierraClient.builder().nodes(node).login("bob", "pw").connect()) {
+            for (int i = 0; i < 2; i++) {
+                var _ =
+                        bob.store(OrderFixture.TYPES)
+                                .handler(OrderFixture.RULES)
+                                .snapshots(1, OrderFixture.State.class, 1)
+                                .handle(STREAM, ADD);
+            }
+        }
+        assertThat(versions(STREAM)).containsExactly(0L, 1L);
     }
 
     @Test

@@ -19,8 +19,8 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
-import io.sierra.client.test.MemoryStore.CommandException;
-import io.sierra.client.test.MemoryStore.NewEvent;
+import io.sierra.client.test.InMemoryEventStore.CommandException;
+import io.sierra.client.test.InMemoryEventStore.NewEvent;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -56,8 +56,8 @@ class DivergenceTest {
     private static final OrderFixture.Event PLACED =
             new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
 
-    private MemoryStore store = new MemoryStore();
-    private MemoryServer server = new MemoryServer(store);
+    private InMemoryEventStore store = new InMemoryEventStore();
+    private InMemoryServer server = new InMemoryServer(store);
     private final FaultyProxy proxy = new FaultyProxy(addressOf(server));
     private final SierraClient client = SierraClient.builder().nodes(proxy.address()).connect();
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
@@ -76,7 +76,7 @@ class DivergenceTest {
         server.close();
     }
 
-    private static InetSocketAddress addressOf(MemoryServer server) {
+    private static InetSocketAddress addressOf(InMemoryServer server) {
         int port = Integer.parseInt(server.address().replaceFirst(".*:", ""));
         return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     }
@@ -93,8 +93,8 @@ class DivergenceTest {
 
     /** Restores a backup that ends with {@code last}, and adds events before clients return. */
     private void restore(Appended last, int newEvents) throws IOException, CommandException {
-        MemoryStore restored = new MemoryStore();
-        for (MemoryEvent event : store.call(() -> store.partition(last.partition()).events())) {
+        InMemoryEventStore restored = new InMemoryEventStore();
+        for (InMemoryEvent event : store.call(() -> store.partition(last.partition()).events())) {
             if (event.sequence() <= last.lastSequence()) {
                 NewEvent copy =
                         new NewEvent(
@@ -111,10 +111,10 @@ class DivergenceTest {
         replaceStore(restored, newEvents);
     }
 
-    private void replaceStore(MemoryStore replacement, int newEvents) throws IOException {
-        MemoryServer old = server;
+    private void replaceStore(InMemoryEventStore replacement, int newEvents) throws IOException {
+        InMemoryServer old = server;
         store = replacement;
-        server = new MemoryServer(replacement);
+        server = new InMemoryServer(replacement);
         try (SierraClient writer = SierraClient.builder().nodes(server.address()).connect()) {
             for (int i = 0; i < newEvents; i++) {
                 writer.store(OrderFixture.TYPES).append(STREAM, ExpectedVersion.any(), PLACED);
@@ -392,7 +392,7 @@ class DivergenceTest {
         AtomicBoolean isAvailable = new AtomicBoolean(true);
         int partition = place(1).partition();
         replaceStore(
-                new MemoryStore() {
+                new InMemoryEventStore() {
                     @Override
                     long lastSequence(int asked) throws CommandException {
                         if (asked == partition && !isAvailable.get()) {

@@ -5,15 +5,15 @@ import java.io.UncheckedIOException;
 
 /** Exposes the package-private in-memory server to tests in other packages. */
 public final class InMemoryNode implements AutoCloseable {
-    private final MemoryServer server;
+    private final InMemoryServer server;
 
     public InMemoryNode() {
-        this(new MemoryStore());
+        this(new InMemoryEventStore());
     }
 
-    private InMemoryNode(MemoryStore store) {
+    private InMemoryNode(InMemoryEventStore store) {
         try {
-            server = new MemoryServer(store);
+            server = new InMemoryServer(store);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -24,7 +24,7 @@ public final class InMemoryNode implements AutoCloseable {
      */
     public static InMemoryNode forSimulation(int partitions) {
         return new InMemoryNode(
-                new MemoryStore(partitions) {
+                new InMemoryEventStore(partitions) {
                     @Override
                     void submit(Runnable message) {
                         message.run();

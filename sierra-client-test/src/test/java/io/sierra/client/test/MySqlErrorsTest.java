@@ -28,7 +28,7 @@ class MySqlErrorsTest {
                     (v TEXT CHARSET utf8mb3)     | ?                            | 😀   | a
                     (v TEXT CHARSET latin1)      | v = ?                        | 😀   | a
                     (v ENUM('a'))                | ?                            | b    | a
-                    (v JSON)                     | ?                            | {    | {}
+                    (v JSON)                     | ?                            | {    | 1
                     (v JSON)                     | JSON_EXTRACT('{}', ?)        | x    | $
                     (v JSON, KEY ((CAST(v AS UNSIGNED ARRAY)))) | (SELECT JSON_ARRAYAGG(n) FROM JSON_TABLE(CONCAT('[', REPEAT('0,', ?), '0]'), '$[*]' COLUMNS (n FOR ORDINALITY)) j) | 9000 | 1
                     (v DOUBLE)                   | ST_X(ST_SRID(POINT(1, 1), ?)) | 7   | 0

@@ -11,7 +11,8 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
 import io.sierra.client.internal.projection.PartitionAssignor;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
+import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -251,8 +252,8 @@ class ProcessorTimingTest {
     void leaseThatExpiresBeforeItsFirstRenewal_isAcquiredAgain() throws Exception {
         PartitionAssignor leases =
                 new LeasePartitionAssignor(
-                        LeasePartitionAssignor.tableIn(database, TIMEOUT),
-                        new SharedPoll(),
+                        new SqlDatabase(database, TIMEOUT, SqlDatabase.Table.SIERRA_LEASES),
+                        new PollingQueryBatcher(),
                         "orders-1",
                         () -> 2,
                         /* isUndivided= */ false);

@@ -277,7 +277,7 @@ class ReplayTest {
     @Test
     void closeOfClient_waitsForCheckpoints() throws IOException {
         AtomicInteger mails = new AtomicInteger();
-        try (MemoryServer server = new MemoryServer()) {
+        try (InMemoryServer server = new InMemoryServer()) {
             for (int start = 0; start < 2; start++) {
                 try (SierraClient application = TestStore.open(server.address())) {
                     TypedEvents<OrderFixture.Event> events = application.store(OrderFixture.TYPES);
@@ -382,10 +382,6 @@ class ReplayTest {
         ProcessorTest.await(() -> number("SELECT MIN(beats) FROM sierra_leases") >= beats + 2);
         assertThat(transactions).hasValueLessThan(3 * all.size());
         assertThat(number("SELECT MAX(next_sequence) FROM sierra_positions")).isZero();
-
-        TestDatabases.run(
-                database, "INSERT INTO sierra_leases VALUES ('idle0-1~', 'older client', 0)");
-        ProcessorTest.await(() -> number("SELECT SUM(next_sequence) FROM sierra_positions") == 16);
     }
 
     @Test

@@ -16,7 +16,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
-import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -246,10 +247,17 @@ class TestStoreTest {
                 command("EAPPEND", "$group-größe", "GroupChanged", "{}"),
                 command("EAPPEND", "$group-größe", "A"),
                 command("EAPPEND", "$processor-größe-1", "A", "PARTITION_KEY", KEY),
-                command("EAPPEND", "e", "A", "PARTITION_KEY", OwnStreams.keyOfOrders(3)),
+                command("EAPPEND", "e", "A", "PARTITION_KEY", SystemStreams.keyOfOrders(3)),
                 command("EAPPEND", "s", "A", "TIMESTAMP", "2026-01-01"),
                 command("EAPPEND", "s", "A", "TIMESTAMP", "yesterday"),
                 command("EAPPEND", "s", "A", "PAYLAOD", "x"),
+                command("EAPPEND", "s", "A", "EXPECTED_VERSION=empty"),
+                command("EAPPEND", "s", "A", "TIMESTAMP", "1700000000"),
+                command("ESCAN", "s", "-", "+", "FROMTIME", "1700000000"),
+                command("EAPPEND", "f", "{}"),
+                command("EAPPEND", "f", "{}", "VERBATIM", "TIMESTAMP", "1970-01-21T00:00:00Z"),
+                command("EMAPPEND", KEY, "c", "A", "paylaod", "x"),
+                command("XRANGE", "f", "(0-0", "+"),
                 command("EMAPPEND", KEY, "c", "A", "PAYLOAD", "", "payload", "A"),
                 command("ESCAN", "s", "0", "0"),
                 command("ESCAN", "s", "x", "+"),
@@ -312,6 +320,26 @@ class TestStoreTest {
                                     Metadata.NONE))
                     .as("a repetition")
                     .isEqualTo(last);
+        }
+    }
+
+    @Test
+    void timeInEarly1970_isNotTakenForSeconds() {
+        Instant time = Instant.ofEpochMilli(1_700_000_000L);
+        for (SierraClient client : List.of(memory, real)) {
+            TypedEvents<RawEvent> events = client.store(EventTypes.raw());
+            events.transaction()
+                    .append(
+                            "old",
+                            ExpectedVersion.empty(),
+                            A,
+                            Metadata.NONE,
+                            UUID.randomUUID(),
+                            time)
+                    .commit();
+            assertThat(events.read("old").since(time).until(time.plusMillis(1)))
+                    .extracting(Recorded::time)
+                    .containsExactly(time);
         }
     }
 

@@ -182,30 +182,14 @@ class TimeOrderTest {
     }
 
     @Test
-    @SimulatedClock.Off
-    void serverWithoutFeed_isReadBySubscription() throws Exception {
-        try (RealServer server = new RealServer();
-                FaultyProxy proxy = new FaultyProxy(server.address())) {
-            proxy.hidesFeed = true;
-            connect(proxy.address());
-            place(20);
-            try (Subscription running = ordered().intoSql(database, TimeOrderTest::insert)) {
-                awaitAll(running);
-                assertThat(subscriptionNames()).containsExactly("shop");
-            }
-        }
-        assertThat(seen()).containsExactlyInAnyOrderElementsOf(streams);
-    }
-
-    @Test
     void partitionThatIsReopened_keepsItsPlaceInTheOrder() throws Exception {
         CompletableFuture<Boolean> isReopened = new CompletableFuture<>();
         AtomicBoolean isSlow = new AtomicBoolean();
         AtomicInteger lookups = new AtomicInteger();
-        MemoryStore store =
-                new MemoryStore() {
+        InMemoryEventStore store =
+                new InMemoryEventStore() {
                     @Override
-                    MemoryLog log(String stream, PartitionKey key) {
+                    InMemoryEventLog log(String stream, PartitionKey key) {
                         if (stream.equals("$erased") && isSlow.get()) {
                             if (lookups.incrementAndGet() == 1) { // outlasts the client's timeout
                                 new CompletableFuture<Boolean>()
@@ -218,7 +202,7 @@ class TimeOrderTest {
                         return super.log(stream, key);
                     }
                 };
-        try (MemoryServer server = new MemoryServer(store)) {
+        try (InMemoryServer server = new InMemoryServer(store)) {
             connect(server.address());
             CompletableFuture<Boolean> isBusy = new CompletableFuture<>();
             try (Subscription running =

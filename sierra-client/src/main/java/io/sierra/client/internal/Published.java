@@ -6,7 +6,10 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks a volatile field that any thread may read. A nearby comment names the writer. */
+/**
+ * Documents that a volatile field is shared between threads: any thread may read it, and a nearby
+ * comment names the writer.
+ */
 @Documented
 @Retention(RetentionPolicy.CLASS)
 @Target(ElementType.FIELD)

@@ -1,4 +1,8 @@
-/** Utilities shared by the internal packages of the client. Nothing here or below is public API. */
+/**
+ * Small utilities that all implementation packages of the Java client share: exception causes,
+ * UTF-8 conversion and a concurrency annotation. The subpackages implement the classes of {@code
+ * io.sierra.client}; start with {@code io.sierra.client.internal.connection}.
+ */
 @NullMarked
 package io.sierra.client.internal;
 

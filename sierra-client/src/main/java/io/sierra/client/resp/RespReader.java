@@ -1,6 +1,5 @@
 package io.sierra.client.resp;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +45,6 @@ public final class RespReader {
     /**
      * Returns how often the buffer has been filled. Values with the same count arrived together.
      */
-    @Internal
     public long readCount() {
         return readCount;
     }

@@ -2,6 +2,8 @@ package io.sierra.client.resp;
 
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 
 /** An undecoded event from the server, without its partition key and transaction id. */
@@ -68,6 +70,15 @@ public record StoredEvent(
         }
         return new StoredEvent(
                 id, partition, sequence, version, timestampMillis, stream, name, metadata, payload);
+    }
+
+    /** Reads an array of events. */
+    public static List<StoredEvent> readAll(RespReader in) throws IOException {
+        List<StoredEvent> events = new ArrayList<>();
+        for (long left = in.number(); left > 0; left--) {
+            events.add(read(in));
+        }
+        return events;
     }
 
     /** Returns true if the event's payload and metadata are erased. */

@@ -1,6 +1,7 @@
 /**
- * A minimal blocking client for RESP3, the Redis protocol. Start with {@link
- * io.sierra.client.resp.RespConnection}.
+ * A minimal blocking client for RESP3, the Redis wire protocol that SierraDB speaks. It is the
+ * lowest layer of the Java client. Start with {@link RespConnection}; {@link RespValue} represents
+ * a reply.
  */
 @NullMarked
 package io.sierra.client.resp;

@@ -3,8 +3,6 @@ package io.sierra.cluster.membership;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.sierra.cluster.membership.internal.ClusterStateFile;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.Comparator;
@@ -13,8 +11,7 @@ import java.util.Comparator;
  * The node count and replication factor on which all nodes last agreed. A node that starts with
  * other settings uses these values until all nodes agree on the new settings.
  *
- * <p>Stored in {@code cluster-size.json}, because older releases reject extra fields in {@code
- * cluster.json}.
+ * <p>Stored in {@code cluster-size.json}.
  *
  * @param number increases with each agreement; 0 if there has been none
  * @param nodeCount 0 if unknown
@@ -42,7 +39,7 @@ public record ClusterSize(
      * @param wanted this node's settings, assumed for a cluster that predates the file: such a
      *     cluster had the same settings on all nodes
      */
-    public static ClusterSize read(Device device, Identity identity, Wanted wanted)
+    public static ClusterSize read(Device device, NodeIdentity identity, Wanted wanted)
             throws IOException {
         if (!device.exists(PATH)) {
             return identity.clusterId() == null
@@ -57,7 +54,6 @@ public record ClusterSize(
      * from a restored one: backups exclude the file, and {@code cluster recover} of every release
      * keeps it.
      */
-    @Internal
     public static boolean isStored(Device device) throws IOException {
         return device.exists(PATH);
     }
@@ -79,6 +75,11 @@ public record ClusterSize(
     @JsonIgnore
     public boolean isAgreed() {
         return number > 0;
+    }
+
+    /** Returns the counts of this size if the cluster has agreed on it, or else the wanted ones. */
+    public Wanted agreedOr(Wanted wanted) {
+        return isAgreed() ? new Wanted(nodeCount, replicationFactor) : wanted;
     }
 
     boolean matches(Wanted wanted) {

@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code cluster.reserve}, which reserves disk space for recording a store feature.
- * Without the reserve, one completely full disk would block erasure in the whole cluster.
+ * Manages the placeholder file {@code cluster.reserve}, which is deleted to make space when a node
+ * with a full disk must record that a storage feature is enabled. A full disk could otherwise not
+ * store its first erasure or trim.
  */
 final class DiskSpaceReserveFile {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceReserveFile.class);

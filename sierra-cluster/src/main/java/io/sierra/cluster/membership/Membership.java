@@ -1,16 +1,10 @@
 package io.sierra.cluster.membership;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Hello.Layout;
-import io.sierra.cluster.membership.internal.ClusterIdentity;
-import io.sierra.cluster.membership.internal.LostDisks;
-import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.Handshake.Layout;
+import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.internal.Fence;
-import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.Features;
+import io.sierra.storage.meta.FormatFeatures;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -35,38 +29,37 @@ import org.jspecify.annotations.Nullable;
  * cluster, and a node with another cluster's data is ignored.
  */
 public final class Membership {
-    /** A node lists this name among its known features if it adopts its cluster's restore marks. */
-    @Internal public static final String ADOPTS_RESTORE_MARKS = "restore-marks";
 
     private final int nodeIndex;
     private final Layout layout;
     private final boolean isEmpty;
-    private Identity identity;
+    private NodeIdentity identity;
     private ClusterSize size;
-    private Resize resize;
+    private ResizeRequest resize;
     private Wanted wanted;
     private Topology topology = Topology.NONE;
     private LostDisks lostDisks = LostDisks.NONE;
-    private boolean isDrill;
 
-    /** The {@link Features} to announce; an empty node outside any cluster has none enabled. */
-    private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
+    /**
+     * The {@link FormatFeatures} to announce; an empty node outside any cluster has none enabled.
+     */
+    private Handshake.Knowledge knowledge = new Handshake.Knowledge(FormatFeatures.KNOWN, Set.of());
 
     /** Replica placement for {@link #size}; null while the size is unknown. */
-    private @Nullable Placement placement;
+    private @Nullable ReplicaPlacement placement;
 
     /** Other nodes by index, including nodes that are down. */
     private final Map<Integer, Peer> peers = new TreeMap<>();
 
     private static final class Peer {
         final long incarnation;
-        final Hello hello;
+        final Handshake hello;
         boolean isUp = true;
 
         /** Cached, because the target of every partition depends on it. */
         boolean isCompatible;
 
-        Peer(long incarnation, Hello hello) {
+        Peer(long incarnation, Handshake hello) {
             this.incarnation = incarnation;
             this.hello = hello;
         }
@@ -91,10 +84,10 @@ public final class Membership {
      * @param isEmpty whether this node's store is empty
      */
     public Membership(
-            Identity identity,
+            NodeIdentity identity,
             Layout layout,
             ClusterSize size,
-            Resize resize,
+            ResizeRequest resize,
             Wanted wanted,
             boolean isEmpty) {
         this.identity = identity;
@@ -107,19 +100,19 @@ public final class Membership {
         this.placement = placementOf(size);
     }
 
-    private @Nullable Placement placementOf(ClusterSize counts) {
+    private @Nullable ReplicaPlacement placementOf(ClusterSize counts) {
         return counts.nodeCount() == 0
                 ? null
-                : Placement.of(
+                : ReplicaPlacement.of(
                         layout.partitionCount(), counts.nodeCount(), counts.replicationFactor());
     }
 
-    public Identity identity() {
+    public NodeIdentity identity() {
         return identity;
     }
 
     /** Sets this node's identity, which the caller has already persisted. */
-    public void onIdentity(Identity changed) {
+    public void onIdentity(NodeIdentity changed) {
         identity = changed;
     }
 
@@ -138,7 +131,7 @@ public final class Membership {
     }
 
     /** Returns the replica placement; null until the nodes have agreed on a size. */
-    public @Nullable Placement placement() {
+    public @Nullable ReplicaPlacement placement() {
         return placement;
     }
 
@@ -150,16 +143,16 @@ public final class Membership {
         }
     }
 
-    /** Returns the agreed zones and removals. Not public API. */
+    /** Returns the agreed zones and removals. */
     public Topology topology() {
         return topology;
     }
 
-    /** Sets the topology, which from now on determines the size and placement. Not public API. */
+    /** Sets the topology, which from now on determines the size and placement. */
     public void onTopology(Topology changed) {
         topology = changed;
         updateCompatibility();
-        placement = Placement.of(layout.partitionCount(), changed);
+        placement = ReplicaPlacement.of(layout.partitionCount(), changed);
     }
 
     /**
@@ -200,26 +193,26 @@ public final class Membership {
     }
 
     /** Returns the last resize request that this node has adopted. */
-    public Resize resize() {
+    public ResizeRequest resize() {
         return resize;
     }
 
     /** Adopts a resize request and the target counts that follow from it. */
-    public void onResize(Resize changed, Wanted wantedNow) {
+    public void onResize(ResizeRequest changed, Wanted wantedNow) {
         resize = changed;
         wanted = wantedNow;
     }
 
     /** Returns the newest resize request that any member has reported. */
-    public Resize latestResize() {
+    public ResizeRequest latestResize() {
         // A removal also counts as a resize request.
-        Resize latest =
+        ResizeRequest latest =
                 topology.resizeNumber() > resize.number()
-                        ? new Resize(
+                        ? new ResizeRequest(
                                 topology.resizeNumber(), topology.steps().getLast().zones().size())
                         : resize;
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            Resize reported = peer.getValue().hello.resize();
+            ResizeRequest reported = peer.getValue().hello.resize();
             if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
                 latest = reported;
             }
@@ -227,24 +220,14 @@ public final class Membership {
         return latest;
     }
 
-    /** Sets the store's features; the {@code proposed} subset does not exclude any node yet. */
-    public void onFeatures(Set<String> changed, Set<String> proposed) {
-        knowledge = new Hello.Knowledge(Features.KNOWN, Set.copyOf(changed), Set.copyOf(proposed));
-        updateCompatibility();
-    }
-
-    /**
-     * Sets whether the cluster is a restore drill, which gives data only to nodes that adopt its
-     * mark.
-     */
-    @Internal
-    public void setDrill(boolean isRunning) {
-        isDrill = isRunning;
+    /** Sets the features that are enabled in this node's store. */
+    public void onFeatures(Set<String> changed) {
+        knowledge = new Handshake.Knowledge(FormatFeatures.KNOWN, Set.copyOf(changed));
         updateCompatibility();
     }
 
     /** Returns the features that this node announces. */
-    public Hello.Knowledge knowledge() {
+    public Handshake.Knowledge knowledge() {
         return knowledge;
     }
 
@@ -254,38 +237,19 @@ public final class Membership {
      */
     public Set<String> featuresIn(UUID cluster) {
         Set<String> ofMembers = new HashSet<>();
-        Set<String> ofNewStores = new HashSet<>(Features.OF_NEW_STORES);
+        Set<String> ofNewStores = new HashSet<>(FormatFeatures.OF_NEW_STORES);
         boolean hasMembers = false;
         for (Peer peer : peers.values()) {
             if (peer.isCompatible && cluster.equals(peer.hello.clusterId())) {
-                ofMembers.addAll(peer.hello.knowledge().agreed());
+                ofMembers.addAll(peer.hello.knowledge().needed());
                 hasMembers = true;
             } else if (peer.isCompatible && peer.isUp) {
                 ofNewStores.retainAll(peer.hello.knowledge().known());
             }
         }
         Set<String> needed = hasMembers ? ofMembers : ofNewStores;
-        needed.add(Features.REPLICAS);
+        needed.add(FormatFeatures.REPLICAS);
         return needed;
-    }
-
-    /** Returns the protocol range that this node announces. */
-    public Protocol protocol() {
-        // An older release would move the replicas back to where the cluster size alone puts them.
-        return topology.exists()
-                ? new Protocol(Protocol.OWN.newest(), Topology.FIRST_PROTOCOL)
-                : Protocol.ownWith(knowledge.agreed());
-    }
-
-    /** Returns the newest protocol version that all live members support, the limit for sending. */
-    public int commonProtocol() {
-        int common = Protocol.OWN.newest();
-        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            if (peer.getValue().isUp && isMember(peer.getKey())) {
-                common = Math.min(common, peer.getValue().hello.protocol().newest());
-            }
-        }
-        return common;
     }
 
     /** Returns a node's target counts; null if the node is not a live member. */
@@ -298,7 +262,7 @@ public final class Membership {
     }
 
     /** Records a node's handshake; returns why the node is incompatible, or null. */
-    public @Nullable String onHello(int node, long incarnation, Hello hello) {
+    public @Nullable String onHello(int node, long incarnation, Handshake hello) {
         Peer peer = new Peer(incarnation, hello);
         peer.isCompatible = isCompatible(hello);
         peers.put(node, peer);
@@ -307,24 +271,16 @@ public final class Membership {
 
     /** Returns why a node is incompatible with this node; null if no reason is known. */
     public @Nullable String refusalOf(int node) {
-        Hello hello = helloOf(node);
+        Handshake hello = helloOf(node);
         if (hello == null) {
             return null;
+        }
+        if (!hello.protocol().fits(ProtocolVersionRange.OWN)) {
+            return ProtocolVersionRange.refusalOf(hello.version(), hello.protocol());
         }
         String unknownFeatures = unknownFeatures(hello);
         if (unknownFeatures != null) {
             return unknownFeatures;
-        }
-        if (escapesDrill(hello)) {
-            return "this cluster is a restore drill, and version %s would write its copy to cold storage: upgrade that node"
-                    .formatted(hello.version());
-        }
-        Protocol protocol = protocol();
-        if (!hello.protocol().fits(protocol)) {
-            return ("no common cluster protocol: the other node runs version %s with %s, but this"
-                            + " node supports %s. Upgrade the older node to an intermediate release"
-                            + " first")
-                    .formatted(hello.version(), hello.protocol(), protocol);
         }
         if (!hello.layout().equals(layout)) {
             return ("storage settings must match on all nodes, but its %s. A node without data"
@@ -335,19 +291,19 @@ public final class Membership {
         UUID cluster = identity.clusterId();
         UUID other = hello.clusterId();
         if (lostDisks.contains(node, hello.incarnation())) {
-            return Fence.FOREIGN_DATA
+            return FencingReason.FOREIGN_DATA
                     + "was declared lost by a recovery: move the data away, and restart that node"
                     + " with an empty data directory";
         }
         if (cluster != null && other == null && !hello.isEmpty()) {
-            return Fence.FOREIGN_DATA
+            return FencingReason.FOREIGN_DATA
                     + "belongs to no cluster: move the data away, and restart that node with an"
                     + " empty data directory";
         }
         return cluster().isForeign(hello)
-                ? Fence.FOREIGN_DATA
+                ? FencingReason.FOREIGN_DATA
                         + "belongs to cluster %s, but this node belongs to cluster %s. %s"
-                                .formatted(other, cluster, Fence.CHOOSE_CLUSTER)
+                                .formatted(other, cluster, FencingReason.CHOOSE_CLUSTER)
                 : null;
     }
 
@@ -365,7 +321,7 @@ public final class Membership {
         return peer != null && peer.isCompatible && cluster().accepts(node, peer.hello);
     }
 
-    /** Returns the rule that identifies the members. Not public API. */
+    /** Returns the rule that identifies the members. */
     public ClusterIdentity cluster() {
         return new ClusterIdentity(identity.clusterId(), lostDisks);
     }
@@ -374,30 +330,23 @@ public final class Membership {
         peers.values().forEach(peer -> peer.isCompatible = isCompatible(peer.hello));
     }
 
-    private boolean isCompatible(Hello hello) {
-        return isUnderstood(hello) && hello.layout().equals(layout) && !escapesDrill(hello);
+    private boolean isCompatible(Handshake hello) {
+        return isUnderstood(hello) && hello.layout().equals(layout);
     }
 
-    /** A node with data is accepted, because a downgraded member keeps its mark. */
-    private boolean escapesDrill(Hello hello) {
-        return isDrill
-                && hello.isEmpty()
-                && !hello.knowledge().known().contains(ADOPTS_RESTORE_MARKS);
-    }
-
-    private boolean isUnderstood(Hello hello) {
-        return unknownFeatures(hello) == null && hello.protocol().fits(protocol());
+    private boolean isUnderstood(Handshake hello) {
+        return unknownFeatures(hello) == null && hello.protocol().fits(ProtocolVersionRange.OWN);
     }
 
     /** Returns an error if either node lacks a feature that the other's store uses; else null. */
-    private @Nullable String unknownFeatures(Hello hello) {
-        Set<String> unsupportedHere = new TreeSet<>(hello.knowledge().agreed());
-        unsupportedHere.removeAll(Features.KNOWN);
+    private @Nullable String unknownFeatures(Handshake hello) {
+        Set<String> unsupportedHere = new TreeSet<>(hello.knowledge().needed());
+        unsupportedHere.removeAll(FormatFeatures.KNOWN);
         if (!unsupportedHere.isEmpty()) {
             return "its store uses features that this version does not support (%s): upgrade this node"
                     .formatted(String.join(", ", unsupportedHere));
         }
-        Set<String> unsupportedByPeer = new TreeSet<>(knowledge.agreed());
+        Set<String> unsupportedByPeer = new TreeSet<>(knowledge.needed());
         unsupportedByPeer.removeAll(hello.knowledge().known());
         return unsupportedByPeer.isEmpty()
                 ? null
@@ -422,7 +371,7 @@ public final class Membership {
     }
 
     /** Returns the free bytes of each live node whose disk is full, including this node. */
-    public Map<Integer, Long> fullNodes(Hello.Room own) {
+    public Map<Integer, Long> fullNodes(Handshake.Room own) {
         Map<Integer, Long> full = new HashMap<>();
         if (own.isFull()) {
             full.put(nodeIndex, own.usableBytes());
@@ -436,18 +385,15 @@ public final class Membership {
     }
 
     /** Returns a node's last handshake; null if there is none. */
-    public @Nullable Hello helloOf(int node) {
+    public @Nullable Handshake helloOf(int node) {
         Peer peer = peers.get(node);
         return peer == null ? null : peer.hello;
     }
 
-    /** Returns the id of an existing cluster that this empty node should join, or null. */
-    public @Nullable UUID clusterToJoin() {
-        return clusterToJoin(_ -> true);
-    }
-
-    /** Like {@link #clusterToJoin()}, but considers only the nodes that match. */
-    @Internal
+    /**
+     * Returns the id of an existing cluster that this empty node should join, or null. Considers
+     * only the nodes that match.
+     */
     public @Nullable UUID clusterToJoin(IntPredicate nodes) {
         if (identity.clusterId() != null || !isEmpty) {
             return null;
@@ -507,26 +453,16 @@ public final class Membership {
     }
 
     /**
-     * Returns the target voters of each partition, the preferred leader first. A list is empty if
+     * Returns the target voters of a partition, the preferred leader first. The list is empty if
      * the targets are unknown or cannot all vote.
      *
      * <p>Nothing moves until this node has bootstrapped all partitions; otherwise a restart would
      * bootstrap a partition again after it had moved away.
      *
-     * @param voters current voters, by partition id
+     * @param voters the current voters of the partition
      */
-    public Map<Integer, List<Member>> targets(Map<Integer, List<Member>> voters) {
-        Map<Integer, List<Member>> targets = new HashMap<>();
-        for (int id = 0; id < layout.partitionCount(); id++) {
-            targets.put(id, target(id, voters.getOrDefault(id, List.of())));
-        }
-        return targets;
-    }
-
-    /** Like {@link #targets}, for one partition. */
-    @Internal
     public List<Member> target(int partitionId, List<Member> voters) {
-        Placement current = identity.isFounding() ? null : placement;
+        ReplicaPlacement current = identity.isFounding() ? null : placement;
         return current == null ? List.of() : targetOf(current.replicasOf(partitionId), voters);
     }
 
@@ -602,7 +538,7 @@ public final class Membership {
     }
 
     private boolean isLowOnSpace(int node) {
-        Hello hello = helloOf(node);
+        Handshake hello = helloOf(node);
         return hello != null && hello.room().isScarce();
     }
 
@@ -626,46 +562,5 @@ public final class Membership {
                 .filter(voter -> !lostDisks.members().contains(voter))
                 .findFirst()
                 .orElse(lastSeen);
-    }
-
-    /**
-     * @deprecated Use {@link #onFeatures(Set, Set)}, with no proposed features.
-     */
-    @Deprecated
-    public void onFeatures(Set<String> changed) {
-        onFeatures(changed, Set.of());
-    }
-
-    /**
-     * @deprecated Use {@code FeatureAgreement.refusalOf}, which also considers nodes that are down.
-     */
-    @Deprecated
-    public Failure.@Nullable InvalidArgument refusalOfErasures() {
-        return refusalOfFeature(Features.ERASURES, "events cannot be erased");
-    }
-
-    /**
-     * @deprecated Use {@code FeatureAgreement.refusalOf}, which also considers nodes that are down.
-     */
-    @Deprecated
-    public Failure.@Nullable InvalidArgument refusalOfLongIds() {
-        return refusalOfFeature(
-                Features.LONG_IDS,
-                "stream id must be at most %d bytes in length"
-                        .formatted(StreamId.MAX_SHORT_LENGTH_BYTES));
-    }
-
-    private Failure.@Nullable InvalidArgument refusalOfFeature(String feature, String limit) {
-        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            Hello hello = peer.getValue().hello;
-            if (peer.getValue().isUp
-                    && isMember(peer.getKey())
-                    && !hello.knowledge().known().contains(feature)) {
-                return new Failure.InvalidArgument(
-                        "%s until node %d, which has version %s, is upgraded"
-                                .formatted(limit, peer.getKey(), hello.version()));
-            }
-        }
-        return null;
     }
 }

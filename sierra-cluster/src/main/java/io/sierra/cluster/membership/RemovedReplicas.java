@@ -2,9 +2,7 @@ package io.sierra.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.sierra.cluster.membership.internal.ClusterStateFile;
-import io.sierra.cluster.partition.LogPoint;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.cluster.partition.TermIndex;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -23,7 +21,6 @@ import org.slf4j.LoggerFactory;
  * removed voter never receives the log entry that removes it, so its log alone would make the
  * replica look current after a restart. Any thread may read; one thread writes.
  */
-@Internal
 public final class RemovedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(RemovedReplicas.class);
     private static final String PATH = ClusterStateFile.REMOVED_REPLICAS;
@@ -31,7 +28,7 @@ public final class RemovedReplicas {
     private final Map<Integer, Removal> removals = new ConcurrentHashMap<>();
     private Map<Integer, Removal> saved = Map.of();
     private boolean hasWarned;
-    private final Map<Integer, LogPoint> floors = new ConcurrentHashMap<>();
+    private final Map<Integer, TermIndex> floors = new ConcurrentHashMap<>();
 
     /** A committed configuration that excludes this node, and the highest term known with it. */
     @JsonIgnoreProperties(ignoreUnknown = true)
@@ -43,7 +40,7 @@ public final class RemovedReplicas {
     private record Contents(
             @JsonProperty("cluster_id") @Nullable UUID clusterId,
             @JsonProperty("partitions") @Nullable Map<Integer, Removal> partitions,
-            @JsonProperty("floors") @Nullable Map<Integer, LogPoint> floors) {}
+            @JsonProperty("floors") @Nullable Map<Integer, TermIndex> floors) {}
 
     /** Loads the removals, unless they date from a cluster that this node has left. */
     public void load(Device device, @Nullable UUID clusterId) throws IOException {
@@ -68,8 +65,8 @@ public final class RemovedReplicas {
     /**
      * Saves the removals and raises floors. Returns false, and changes nothing, after a failure.
      */
-    public boolean save(Device device, @Nullable UUID clusterId, Map<Integer, LogPoint> raised) {
-        Map<Integer, LogPoint> all = new TreeMap<>(floors);
+    public boolean save(Device device, @Nullable UUID clusterId, Map<Integer, TermIndex> raised) {
+        Map<Integer, TermIndex> all = new TreeMap<>(floors);
         all.putAll(raised);
         try {
             Map<Integer, Removal> current = new TreeMap<>(removals);
@@ -92,7 +89,7 @@ public final class RemovedReplicas {
     /**
      * Returns, by partition id, an upper bound for each log that may have been deleted (rule M7).
      */
-    public Map<Integer, LogPoint> floors() {
+    public Map<Integer, TermIndex> floors() {
         return Collections.unmodifiableMap(floors);
     }
 

@@ -5,19 +5,23 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Detects members whose logs lack entries that are committed on this replica (rule A9). */
+/**
+ * Detects that another replica's log contradicts entries that this replica has committed. That
+ * happens only if a majority has lost data, for example because its disks were restored from old
+ * copies (rule A9).
+ */
 final class DivergenceDetector {
     /** Result of {@link #narrowSearch} once the first differing entry is known. */
     static final long FOUND = -1;
 
     private final ReplicaLog log;
-    private final DurableState state;
+    private final DurableReplicaState state;
     private final Set<Member> divergedMembers = new HashSet<>();
 
     /** Search for where the leader's log diverges from the committed local log; usually null. */
     private @Nullable LogDivergenceSearch search;
 
-    DivergenceDetector(ReplicaLog log, DurableState state) {
+    DivergenceDetector(ReplicaLog log, DurableReplicaState state) {
         this.log = log;
         this.state = state;
     }
@@ -55,7 +59,7 @@ final class DivergenceDetector {
      * Compares a diverged leader's entries; returns the index after which the leader should send
      * next, or {@link #FOUND}.
      */
-    long narrowSearch(Message.Append append) {
+    long narrowSearch(ReplicationMessage.Append append) {
         if (search == null || search.isFound()) {
             return FOUND;
         }
@@ -64,7 +68,7 @@ final class DivergenceDetector {
     }
 
     /** Returns true if a quorum of voters has not diverged, so an election can succeed. */
-    boolean mayHaveMajority(Configuration configuration) {
+    boolean mayHaveMajority(VoterConfiguration configuration) {
         return divergedMembers.isEmpty()
                 || configuration.voters().stream()
                                 .filter(voter -> !divergedMembers.contains(voter))
@@ -76,7 +80,7 @@ final class DivergenceDetector {
      * Returns true if the leader's log contradicts a locally committed entry. That happens only if
      * a quorum lost the entry because its disks were restored from old copies.
      */
-    boolean isDivergent(Message.Append append) {
+    boolean isDivergent(ReplicationMessage.Append append) {
         if (search != null && search.isOf(append.term())) {
             return true;
         }
@@ -103,7 +107,7 @@ final class DivergenceDetector {
     }
 
     /** Returns an index at which the entries contradict the committed local log; 0 if none does. */
-    long differenceIn(LogPoint previous, List<ReplicaLog.Entry> entries) {
+    long differenceIn(TermIndex previous, List<ReplicaLog.Entry> entries) {
         long settled = state.settledIndex();
         long index = previous.index();
         if (differs(index, previous.term(), settled)) {
@@ -124,14 +128,14 @@ final class DivergenceDetector {
      * Returns true if a local lost run covers indexes that the leader has yet to commit in its own
      * term. An acknowledgment would count a copy that does not exist (rule L4).
      */
-    private boolean skipsEntriesOf(Message.Append append) {
+    private boolean skipsEntriesOf(ReplicationMessage.Append append) {
         long settled = state.settledIndex();
-        LogPoint previous = append.previous();
+        TermIndex previous = append.previous();
         if (append.watermark() >= settled || previous.index() > settled) {
             return false;
         }
         List<ReplicaLog.Entry> covered =
-                DurableState.upTo(settled, previous.index(), append.entries());
+                DurableReplicaState.upTo(settled, previous.index(), append.entries());
         long term = covered.isEmpty() ? previous.term() : covered.getLast().term();
         return term == append.term() && log.isLost(settled);
     }

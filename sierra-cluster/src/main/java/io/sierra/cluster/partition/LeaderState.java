@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a leader during its term, including each member's replication progress. */
+/**
+ * The state that a partition's leader keeps during its term, including the replication progress of
+ * each replica.
+ */
 final class LeaderState implements ReplicaRole {
     /** A member that lags by fewer entries than this may become a voter or the leader. */
     static final long NEARLY_COMPLETE = 1_000;
@@ -30,7 +33,7 @@ final class LeaderState implements ReplicaRole {
     long ownMatch;
 
     /** The leader's most recent broadcast round of APPEND messages. */
-    Message.Round round;
+    ReplicationMessage.Round round;
 
     long checkedAtMillis = ReplicaClock.NEVER;
 
@@ -56,7 +59,7 @@ final class LeaderState implements ReplicaRole {
 
     static final class MemberProgress {
         final Member member;
-        final LostRunRelay relay = new LostRunRelay();
+        final LostEntryFetcher relay = new LostEntryFetcher();
 
         /** Whether replication to the member started at the first entry of the log. */
         final boolean isPresumedEmpty;
@@ -76,7 +79,7 @@ final class LeaderState implements ReplicaRole {
         long sentCommitIndex = -1;
 
         /** The last heartbeat round that the member has acknowledged. */
-        Message.Round echoed;
+        ReplicationMessage.Round echoed;
 
         /** Number of the last heartbeat round sent to the member. */
         private long sentRound;
@@ -134,7 +137,7 @@ final class LeaderState implements ReplicaRole {
             lastSentMillis = nowMillis;
         }
 
-        void onEchoed(Message.Round round, long nowMillis) {
+        void onEchoed(ReplicationMessage.Round round, long nowMillis) {
             if (round.number() > echoed.number()) {
                 echoed = round;
                 echoedAtMillis = nowMillis;
@@ -193,7 +196,7 @@ final class LeaderState implements ReplicaRole {
             return sentBytes >= (isProbing ? 1 : windowBytes);
         }
 
-        MemberProgress(Member member, long next, Message.Round echoed) {
+        MemberProgress(Member member, long next, ReplicationMessage.Round echoed) {
             this.member = member;
             this.next = next;
             this.isPresumedEmpty = next == 1;
@@ -206,7 +209,7 @@ final class LeaderState implements ReplicaRole {
         this.log = log;
         this.clock = clock;
         this.startIndex = log.end().index();
-        this.round = new Message.Round(0, clock.now());
+        this.round = new ReplicationMessage.Round(0, clock.now());
     }
 
     /** Returns the members to which the log is replicated, in a fixed order. */
@@ -270,12 +273,12 @@ final class LeaderState implements ReplicaRole {
     }
 
     void beginRound() {
-        round = new Message.Round(round.number() + 1, clock.now());
+        round = new ReplicationMessage.Round(round.number() + 1, clock.now());
         isRoundWanted = false;
     }
 
     /** Returns the last index that a quorum has on disk. */
-    long majorityIndex(Configuration configuration, Member self) {
+    long majorityIndex(VoterConfiguration configuration, Member self) {
         long[] matches = new long[configuration.voters().size()];
         for (int i = 0; i < matches.length; i++) {
             matches[i] = matchOf(configuration.voters().get(i), self);
@@ -302,12 +305,12 @@ final class LeaderState implements ReplicaRole {
     }
 
     /** Returns true if a quorum has not been silent since the given time. */
-    boolean hearsMajority(long millis, Configuration configuration, Member self) {
+    boolean hearsMajority(long millis, VoterConfiguration configuration, Member self) {
         return votersHeardSince(millis, configuration, self) >= configuration.majority();
     }
 
     /** Counts the voters, including the leader, that have not been silent since the given time. */
-    int votersHeardSince(long millis, Configuration configuration, Member self) {
+    int votersHeardSince(long millis, VoterConfiguration configuration, Member self) {
         int hearing = 0;
         for (Member voter : configuration.voters()) {
             MemberProgress progress = of(voter);
@@ -319,7 +322,7 @@ final class LeaderState implements ReplicaRole {
     }
 
     /** Returns true if a quorum has acknowledged the given heartbeat round or a later one. */
-    boolean isEchoed(long roundNumber, Configuration configuration, Member self) {
+    boolean isEchoed(long roundNumber, VoterConfiguration configuration, Member self) {
         int echoing = 0;
         for (Member voter : configuration.voters()) {
             echoing += voter.equals(self) || hasEchoed(voter, roundNumber) ? 1 : 0;

@@ -27,7 +27,7 @@ final class LeadershipTransfer {
     private final Member self;
     private final ReplicaLog log;
     private final ReplicaActions actions;
-    private final DurableState state;
+    private final DurableReplicaState state;
     private final ReplicaClock clock;
 
     /** Indexes of the nodes whose disks are known to be full. */
@@ -43,7 +43,7 @@ final class LeadershipTransfer {
             Member self,
             ReplicaLog log,
             ReplicaActions actions,
-            DurableState state,
+            DurableReplicaState state,
             ReplicaClock clock) {
         this.self = self;
         this.log = log;
@@ -63,7 +63,7 @@ final class LeadershipTransfer {
 
     /** Returns true if too few voters have disk space to commit new entries (rule S4). */
     boolean isMajorityFull() {
-        Configuration configuration = log.configuration();
+        VoterConfiguration configuration = log.configuration();
         return !fullNodes.isEmpty()
                 && configuration.voters().stream().filter(this::hasRoom).count()
                         < configuration.majority();
@@ -93,7 +93,7 @@ final class LeadershipTransfer {
     }
 
     /** Starts, repeats or abandons a transfer, as part of the leader's periodic checks. */
-    void handOverIfDue(LeaderState leading, Configuration configuration) {
+    void handOverIfDue(LeaderState leading, VoterConfiguration configuration) {
         handOverIfFull(leading);
         Member preferred = configuration.voters().getFirst();
         if (leading.successor == null
@@ -143,7 +143,7 @@ final class LeadershipTransfer {
     }
 
     /** Doubles the delay before the next transfer, so that leadership does not oscillate. */
-    void postponeHandOver(LeaderState leading) {
+    private void postponeHandOver(LeaderState leading) {
         handOverWait =
                 Math.min(2 * handOverWait, MAX_HAND_OVER_WAITS * clock.times().handOverWait());
         leading.nextHandOver = clock.now() + handOverWait;
@@ -153,7 +153,7 @@ final class LeadershipTransfer {
     void askSuccessor(LeaderState leading) {
         MemberProgress progress = leading.successor == null ? null : leading.of(leading.successor);
         if (progress != null && progress.match == log.end().index()) {
-            actions.send(progress.member, new Message.Campaign(state.promised()));
+            actions.send(progress.member, new ReplicationMessage.Campaign(state.promised()));
         }
     }
 

@@ -1,18 +1,21 @@
 package io.sierra.cluster.partition;
 
-/** A leader's permit to copy its log to joining members. A node has only a few such permits. */
+/**
+ * A partition leader's permit to copy its log to new replicas. A node has only a few such permits,
+ * which limits the number of concurrent copies.
+ */
 final class LogCopyPermit {
     /** A copy that stalls for this long loses its permit, and waits as long before retrying. */
     private static final long STALL_TIMEOUT_MILLIS = 10_000;
 
-    private final CopyLimits limits;
+    private final LogCopyThrottle limits;
     private boolean isHeld;
     private boolean isCounted;
     private long copied;
     private long changedAt;
     private long nextAt = ReplicaClock.NEVER;
 
-    LogCopyPermit(CopyLimits limits) {
+    LogCopyPermit(LogCopyThrottle limits) {
         this.limits = limits;
     }
 

@@ -32,7 +32,7 @@ final class LogDivergenceSearch {
     }
 
     /** Narrows the range by comparing the leader's entries with the local log. */
-    void compare(Message.Append append, ReplicaLog log) {
+    void compare(ReplicationMessage.Append append, ReplicaLog log) {
         long index = append.previous().index();
         compare(index, append.previous().term(), log);
         for (ReplicaLog.Entry entry : append.entries()) {

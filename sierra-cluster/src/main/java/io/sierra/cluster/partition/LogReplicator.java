@@ -16,27 +16,24 @@ final class LogReplicator {
     private final Member self;
     private final ReplicaLog log;
     private final ReplicaActions actions;
-    private final DurableState state;
+    private final DurableReplicaState state;
     private final ReplicaClock clock;
-    private final Dormancy dormancy;
-    private final Reconfigurer reconfigurer;
-    private final CopyLimits copyLimits;
+    private final IdlePartitionDetector dormancy;
+    private final VoterReconfigurer reconfigurer;
+    private final LogCopyThrottle copyLimits;
 
     /** Earliest time at which a throttled joining member may be sent more entries. */
     private long copiesAt = Long.MAX_VALUE;
-
-    /** Whether all members support the longer heartbeat interval of idle leaders. */
-    private boolean mayQuiesce;
 
     LogReplicator(
             Member self,
             ReplicaLog log,
             ReplicaActions actions,
-            DurableState state,
+            DurableReplicaState state,
             ReplicaClock clock,
-            Dormancy dormancy,
-            Reconfigurer reconfigurer,
-            CopyLimits copyLimits) {
+            IdlePartitionDetector dormancy,
+            VoterReconfigurer reconfigurer,
+            LogCopyThrottle copyLimits) {
         this.self = self;
         this.log = log;
         this.actions = actions;
@@ -45,11 +42,6 @@ final class LogReplicator {
         this.dormancy = dormancy;
         this.reconfigurer = reconfigurer;
         this.copyLimits = copyLimits;
-    }
-
-    /** Enables the longer idle heartbeat interval (rule K2). */
-    void allowQuiescence(boolean allowed) {
-        mayQuiesce = allowed;
     }
 
     // ---- Timers
@@ -66,10 +58,10 @@ final class LogReplicator {
 
     /** Returns the next heartbeat time, aligned across partitions so that messages are batched. */
     private long nextHeartbeat(long lastMillis, LeaderState leading) {
-        boolean isIdle = mayQuiesce && !hasPendingWork(leading) && !awaitsQuorum(leading);
+        boolean isIdle = !hasPendingWork(leading) && !awaitsQuorum(leading);
         long interval = isIdle ? clock.times().idleHeartbeat() : clock.times().heartbeat();
         if (isIdle && dormancy.isDueForLeader() && isSettled(leading)) {
-            interval = Dormancy.HEARTBEAT_MILLIS;
+            interval = IdlePartitionDetector.HEARTBEAT_MILLIS;
         }
         return (Math.floorDiv(lastMillis, interval) + 1) * interval;
     }
@@ -215,20 +207,21 @@ final class LogReplicator {
         progress.sentCommitIndex = state.commitIndex();
         actions.send(
                 progress.member,
-                new Message.Append(
+                new ReplicationMessage.Append(
                         state.promised(),
                         leading.round,
-                        new LogPoint(log.termAt(previous), previous),
+                        new TermIndex(log.termAt(previous), previous),
                         entries,
-                        isReplaced(progress) ? Message.Append.FORGOTTEN : state.commitIndex()));
+                        isReplaced(progress)
+                                ? ReplicationMessage.Append.FORGOTTEN
+                                : state.commitIndex()));
     }
 
     /** Returns what to send instead of entries that start with a lost run; may be none (L2). */
     private List<ReplicaLog.Entry> replaceLostRun(
             LeaderState leading, MemberProgress progress, List<ReplicaLog.Entry> own) {
         List<ReplicaLog.Entry> entries = own;
-        // An older release goes offline if it is asked for entries that it has lost too (M8).
-        if (!log.toSend(own).isEmpty() && !own.getFirst().hasGuessedEnd()) {
+        if (!own.getFirst().hasGuessedEnd()) {
             long since = clock.now() - DONOR_ELECTIONS * clock.times().election();
             progress.relay.start(progress.next - 1, clock.now());
             // Donors send only committed entries, and the commit may depend on this member.
@@ -239,7 +232,8 @@ final class LogReplicator {
                             .filter(it -> !it.isSilentSince(since) && it.mayBeAheadOf(progress))
                             .filter(it -> mayWait || progress.relay.hasAnswerOf(it))
                             .toList();
-            Message.Fetch fetch = new Message.Fetch(state.promised(), progress.next - 1);
+            ReplicationMessage.Fetch fetch =
+                    new ReplicationMessage.Fetch(state.promised(), progress.next - 1);
             entries = progress.relay.replace(own, fetch, donors, actions);
         }
         entries = log.toSend(entries);
@@ -250,7 +244,7 @@ final class LogReplicator {
     }
 
     /** Passes a donor's entries on to the members that wait for them (rule L2). */
-    void onFetched(LeaderState leading, Member from, Message.Fetched fetched) {
+    void onFetched(LeaderState leading, Member from, ReplicationMessage.Fetched fetched) {
         MemberProgress donor = leading.of(from);
         for (MemberProgress progress : leading.members()) {
             if (donor != null && progress.relay.onFetched(donor, fetched)) {
@@ -278,7 +272,7 @@ final class LogReplicator {
      * Updates a member's progress from its ACK, and detects data loss (rules A7, A8); returns true
      * if the member has accepted the entries.
      */
-    boolean onAck(LeaderState leading, Member from, Message.Ack ack) {
+    boolean onAck(LeaderState leading, Member from, ReplicationMessage.Ack ack) {
         MemberProgress progress = leading.of(from);
         if (progress == null || progress.hasLostData) {
             return false;

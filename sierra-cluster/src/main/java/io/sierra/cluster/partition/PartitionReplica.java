@@ -2,8 +2,6 @@ package io.sierra.cluster.partition;
 
 import static io.sierra.cluster.partition.ReplicaClock.NEVER;
 
-import io.sierra.cluster.partition.internal.ForcedVoters;
-import io.sierra.protocol.internal.Internal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * randomness of its own, so the simulator runs the same code as the server.
  *
  * <p>This class changes the roles, runs elections and follows the leader. A leader's work is
- * divided among {@link LogReplicator}, {@link Reconfigurer} and {@link LeadershipTransfer}.
+ * divided among {@link LogReplicator}, {@link VoterReconfigurer} and {@link LeadershipTransfer}.
  *
  * <p>The owner calls {@link #flush} after a batch of inputs, and a leader then sends its messages.
  */
@@ -40,12 +38,12 @@ public final class PartitionReplica {
     private final ReplicaActions actions;
     private final RandomGenerator random;
     private final ReplicaClock clock;
-    private final DurableState state;
+    private final DurableReplicaState state;
     private final DivergenceDetector divergence;
-    private final Abstention abstention;
-    private final Dormancy dormancy = new Dormancy();
+    private final ElectionAbstentionPolicy abstention;
+    private final IdlePartitionDetector dormancy = new IdlePartitionDetector();
     private final LeadershipTransfer transfer;
-    private final Reconfigurer reconfigurer;
+    private final VoterReconfigurer reconfigurer;
     private final LogReplicator replicator;
 
     private ReplicaRole role = new ReplicaRole.Follower();
@@ -64,7 +62,7 @@ public final class PartitionReplica {
     /** A candidate's fetch request that waits while the log locates the entries. */
     private @Nullable WaitingFetch waitingFetch;
 
-    private record WaitingFetch(Member from, Message.Fetch fetch) {}
+    private record WaitingFetch(Member from, ReplicationMessage.Fetch fetch) {}
 
     private int yields;
     private long campaignTerm;
@@ -85,10 +83,10 @@ public final class PartitionReplica {
     private long leftOutAt;
 
     /** Stands in for a deleted log in elections, until the new log has reached it (rule M7). */
-    private LogPoint floor = LogPoint.START;
+    private TermIndex floor = TermIndex.START;
 
     /** The last heartbeat round that this replica acknowledged. */
-    private Message.@Nullable Round lastAnswered;
+    private ReplicationMessage.@Nullable Round lastAnswered;
 
     private long lastAnsweredTerm;
 
@@ -104,9 +102,9 @@ public final class PartitionReplica {
             Member self,
             ReplicaLog log,
             ReplicaActions actions,
-            Times times,
+            ReplicationTimeouts times,
             RandomGenerator random,
-            CopyLimits copyLimits,
+            LogCopyThrottle copyLimits,
             long promised,
             long commitIndex,
             long nowMillis) {
@@ -115,11 +113,11 @@ public final class PartitionReplica {
         this.actions = actions;
         this.random = random;
         this.clock = new ReplicaClock(times, nowMillis);
-        this.state = new DurableState(log, actions, promised, commitIndex);
+        this.state = new DurableReplicaState(log, actions, promised, commitIndex);
         this.divergence = new DivergenceDetector(log, state);
-        this.abstention = new Abstention(self, log, clock);
+        this.abstention = new ElectionAbstentionPolicy(self, log, clock);
         this.transfer = new LeadershipTransfer(self, log, actions, state, clock);
-        this.reconfigurer = new Reconfigurer(self, log, state, clock, transfer, copyLimits);
+        this.reconfigurer = new VoterReconfigurer(self, log, state, clock, transfer, copyLimits);
         this.replicator =
                 new LogReplicator(
                         self, log, actions, state, clock, dormancy, reconfigurer, copyLimits);
@@ -281,14 +279,12 @@ public final class PartitionReplica {
     }
 
     /** Sets an upper bound for the end of a log that this replica may have deleted (rule M7). */
-    @Internal
-    public void setFloor(LogPoint end) {
+    public void setFloor(TermIndex end) {
         floor = end;
     }
 
     /** Returns the log end that a candidate needs in order to count this replica's vote. */
-    @Internal
-    public LogPoint electionEnd() {
+    public TermIndex electionEnd() {
         return isBelowFloor() ? floor : log.end();
     }
 
@@ -297,7 +293,6 @@ public final class PartitionReplica {
     }
 
     /** Stops leading and campaigning while the node is fenced (rules F2, F3). */
-    @Internal
     public void setFenced(long nowMillis, boolean fenced) {
         clock.set(nowMillis);
         isFenced = fenced;
@@ -321,7 +316,7 @@ public final class PartitionReplica {
         }
         follow(null, /* timeoutMillis= */ 0);
         takeTermAbove(forced.highestTerm());
-        if (!log.writeConfiguration(state.promised(), new Configuration(forced.voters(), 0))) {
+        if (!log.writeConfiguration(state.promised(), new VoterConfiguration(forced.voters(), 0))) {
             return false;
         }
         state.onWritten();
@@ -330,13 +325,7 @@ public final class PartitionReplica {
         return true;
     }
 
-    /** Enables the longer idle heartbeat interval (K2), which older releases do not support. */
-    public void setResting(boolean allowed) {
-        replicator.allowQuiescence(allowed);
-    }
-
     /** Allows an idle partition to become dormant, or wakes the partition (rule A11). */
-    @Internal
     public void allowDormancy(long nowMillis, boolean allowed) {
         clock.set(nowMillis);
         dormancy.allow(allowed);
@@ -355,8 +344,7 @@ public final class PartitionReplica {
     }
 
     /** Replaces the timeouts, including a running election timeout. */
-    @Internal
-    public void setTimes(long nowMillis, Times changed) {
+    public void setTimes(long nowMillis, ReplicationTimeouts changed) {
         clock.set(nowMillis);
         if (role instanceof ReplicaRole.Follower && leader != null && lastHeardMillis != NEVER) {
             deadline = Math.max(deadline, lastHeardMillis + changed.election());
@@ -403,18 +391,18 @@ public final class PartitionReplica {
         return transfer.isMajorityFull();
     }
 
-    public void onMessage(long nowMillis, Member from, Message message) {
+    public void onMessage(long nowMillis, Member from, ReplicationMessage message) {
         clock.set(nowMillis);
         switch (message) {
-            case Message.Probe probe -> onProbe(from, probe);
-            case Message.ProbeOk answer -> onProbeOk(from, answer);
-            case Message.Prepare prepare -> onPrepare(from, prepare);
-            case Message.Promise promise -> onPromise(from, promise);
-            case Message.Fetch fetch -> onFetch(from, fetch);
-            case Message.Fetched fetched -> onFetched(from, fetched);
-            case Message.Append append -> onAppend(from, append);
-            case Message.Ack ack -> onAck(from, ack);
-            case Message.Campaign campaign -> onCampaign(campaign);
+            case ReplicationMessage.Probe probe -> onProbe(from, probe);
+            case ReplicationMessage.ProbeOk answer -> onProbeOk(from, answer);
+            case ReplicationMessage.Prepare prepare -> onPrepare(from, prepare);
+            case ReplicationMessage.Promise promise -> onPromise(from, promise);
+            case ReplicationMessage.Fetch fetch -> onFetch(from, fetch);
+            case ReplicationMessage.Fetched fetched -> onFetched(from, fetched);
+            case ReplicationMessage.Append append -> onAppend(from, append);
+            case ReplicationMessage.Ack ack -> onAck(from, ack);
+            case ReplicationMessage.Campaign campaign -> onCampaign(campaign);
         }
     }
 
@@ -422,7 +410,7 @@ public final class PartitionReplica {
 
     /** Starts a pre-vote, so that a partitioned node cannot raise the term (rule E1). */
     private void startPreVote(boolean handOver) {
-        Configuration configuration = log.configuration();
+        VoterConfiguration configuration = log.configuration();
         if (state.isDiskFailed()
                 || isFenced
                 || !divergence.mayHaveMajority(configuration)
@@ -436,7 +424,9 @@ public final class PartitionReplica {
             isLeaderSilent = !(role instanceof LeaderState);
             deadline =
                     clock.now()
-                            + (isDormant ? Dormancy.HEARTBEAT_MILLIS : clock.times().election());
+                            + (isDormant
+                                    ? IdlePartitionDetector.HEARTBEAT_MILLIS
+                                    : clock.times().election());
             return;
         }
         if (configuration.voters().size() == 1) {
@@ -453,11 +443,11 @@ public final class PartitionReplica {
                         + Math.min(clock.now() - probedMillis, clock.times().election())
                         + position() * PROBE_STEP_MILLIS
                         + random.nextInt(RETRY_JITTER_MILLIS);
-        sendToOtherVoters(new Message.Probe(state.promised(), handOver));
+        sendToOtherVoters(new ReplicationMessage.Probe(state.promised(), handOver));
     }
 
     /** Answers a pre-vote with whether a leader is alive, without changing any state (rule E2). */
-    private void onProbe(Member from, Message.Probe probe) {
+    private void onProbe(Member from, ReplicationMessage.Probe probe) {
         if (role instanceof LeaderState) {
             dormancy.wake(); // the sender misses the heartbeats
         } else if (from.equals(leader) && probe.term() >= state.promised()) {
@@ -472,7 +462,7 @@ public final class PartitionReplica {
                                         < idleAllowance + clock.times().election() / 2);
         actions.send(
                 from,
-                new Message.ProbeOk(
+                new ReplicationMessage.ProbeOk(
                         probe.term(),
                         state.promised(),
                         abstention.reportedEnd(),
@@ -482,11 +472,11 @@ public final class PartitionReplica {
     }
 
     /** Counts a pre-vote response, and campaigns if a quorum hears no leader (rule E3). */
-    private void onProbeOk(Member from, Message.ProbeOk answer) {
+    private void onProbeOk(Member from, ReplicationMessage.ProbeOk answer) {
         probedMillis = NEVER;
         highestTerm = Math.max(highestTerm, answer.promised());
         abstention.onReportedEnd(from, answer.end());
-        Configuration configuration = log.configuration();
+        VoterConfiguration configuration = log.configuration();
         if (!(role instanceof ReplicaRole.Probing probing)
                 || answer.term() != state.promised()
                 || answer.leaderAlive()
@@ -501,7 +491,8 @@ public final class PartitionReplica {
         if (abstention.isActive()) {
             return;
         }
-        LogPoint best = probing.ends.values().stream().max(Comparator.naturalOrder()).orElseThrow();
+        TermIndex best =
+                probing.ends.values().stream().max(Comparator.naturalOrder()).orElseThrow();
         boolean isLagging =
                 best.compareTo(log.end()) > 0 && best.index() - log.end().index() > FETCH_LIMIT;
         boolean isFull =
@@ -527,7 +518,7 @@ public final class PartitionReplica {
         long term = state.promised();
         state.whenDurable(() -> {
             if (role == candidate) {
-                sendToOtherVoters(new Message.Prepare(term));
+                sendToOtherVoters(new ReplicationMessage.Prepare(term));
             }
         });
         countOwnLog(candidate);
@@ -535,7 +526,7 @@ public final class PartitionReplica {
 
     /** Promises a new term of this node, above its promised term and the given term (T2, T3). */
     private void takeTermAbove(long term) {
-        state.promise(Terms.next(Math.max(state.promised(), term), self.node(), random));
+        state.promise(ElectionTerms.next(Math.max(state.promised(), term), self.node(), random));
     }
 
     private void countOwnLog(ReplicaRole.Candidate candidate) {
@@ -550,24 +541,27 @@ public final class PartitionReplica {
     }
 
     /** Handles a vote request by promising to reject all earlier terms (rule E5). */
-    private void onPrepare(Member from, Message.Prepare prepare) {
+    private void onPrepare(Member from, ReplicationMessage.Prepare prepare) {
         if (divergence.hasDiverged(from) || abstention.isActive()) {
             return; // a rejection would end a candidacy that other voters may support
         }
         if (prepare.term() < state.promised()) {
             actions.send(
-                    from, new Message.Promise(prepare.term(), state.promised(), electionEnd()));
+                    from,
+                    new ReplicationMessage.Promise(
+                            prepare.term(), state.promised(), electionEnd()));
             return;
         }
         if (prepare.term() > state.promised()) {
             follow(null, 2 * clock.times().roundTrip());
             state.promise(prepare.term());
         }
-        Message answer = new Message.Promise(prepare.term(), state.promised(), electionEnd());
+        ReplicationMessage answer =
+                new ReplicationMessage.Promise(prepare.term(), state.promised(), electionEnd());
         state.whenDurable(() -> actions.send(from, answer));
     }
 
-    private void onPromise(Member from, Message.Promise promise) {
+    private void onPromise(Member from, ReplicationMessage.Promise promise) {
         actions.onRoundTrip(
                 promise.term() == campaignTerm ? clock.now() - campaignMillis : Long.MAX_VALUE);
         highestTerm = Math.max(highestTerm, promise.promised());
@@ -586,7 +580,8 @@ public final class PartitionReplica {
 
     /** Becomes leader if a quorum's logs are no more complete; otherwise fetches entries (E6). */
     private void countPromises(ReplicaRole.Candidate candidate) {
-        Configuration configuration = log.configuration(); // fetched entries may have changed it
+        VoterConfiguration configuration =
+                log.configuration(); // fetched entries may have changed it
         if (!configuration.voters().contains(self)) {
             follow(null, clock.times().election());
             return;
@@ -594,11 +589,11 @@ public final class PartitionReplica {
         if (!candidate.isOwnLogDurable) {
             return;
         }
-        LogPoint own = log.end();
+        TermIndex own = log.end();
         int answered = 1;
         int notAhead = 1;
         for (Member voter : configuration.voters()) {
-            LogPoint end = candidate.ends.get(voter);
+            TermIndex end = candidate.ends.get(voter);
             if (end != null) {
                 answered++;
                 notAhead += end.compareTo(own) <= 0 ? 1 : 0;
@@ -612,10 +607,10 @@ public final class PartitionReplica {
     }
 
     private void fetchFromTheMostComplete(ReplicaRole.Candidate candidate) {
-        Map.Entry<Member, LogPoint> mostComplete =
+        Map.Entry<Member, TermIndex> mostComplete =
                 candidate.ends.entrySet().stream()
                         .max(
-                                Map.Entry.<Member, LogPoint>comparingByValue()
+                                Map.Entry.<Member, TermIndex>comparingByValue()
                                         .thenComparing(entry -> entry.getKey().node()))
                         .orElseThrow();
         Member best = mostComplete.getKey();
@@ -624,12 +619,12 @@ public final class PartitionReplica {
         } else if (!best.equals(candidate.donor)) {
             candidate.donor = best;
             state.onDonorChanged();
-            actions.send(best, new Message.Fetch(state.promised(), state.commitIndex()));
+            actions.send(best, new ReplicationMessage.Fetch(state.promised(), state.commitIndex()));
         }
     }
 
     /** Sends entries to a candidate. The log cannot change while the promise holds (rule E7). */
-    private void onFetch(Member from, Message.Fetch fetch) {
+    private void onFetch(Member from, ReplicationMessage.Fetch fetch) {
         if (fetch.term() != state.promised()
                 || isBelowFloor()
                 || !(role instanceof ReplicaRole.Follower)) {
@@ -643,15 +638,16 @@ public final class PartitionReplica {
         // A leader passes the entries on without comparing them, so they must be committed (L2).
         entries =
                 from.equals(leader)
-                        ? DurableState.upTo(state.commitIndex(), fetch.from(), entries)
+                        ? DurableReplicaState.upTo(state.commitIndex(), fetch.from(), entries)
                         : log.toSend(entries);
-        LogPoint previous = new LogPoint(log.termAt(fetch.from()), fetch.from());
-        boolean isLast = DurableState.lastIndexOf(fetch.from(), entries) >= log.end().index();
-        actions.send(from, new Message.Fetched(fetch.term(), previous, entries, isLast));
+        TermIndex previous = new TermIndex(log.termAt(fetch.from()), fetch.from());
+        boolean isLast =
+                DurableReplicaState.lastIndexOf(fetch.from(), entries) >= log.end().index();
+        actions.send(from, new ReplicationMessage.Fetched(fetch.term(), previous, entries, isLast));
     }
 
     /** Stores the entries that this candidate fetched, with their original terms (rule E7). */
-    private void onFetched(Member from, Message.Fetched fetched) {
+    private void onFetched(Member from, ReplicationMessage.Fetched fetched) {
         if (role instanceof LeaderState leading && fetched.term() == state.promised()) {
             replicator.onFetched(leading, from, fetched);
         }
@@ -674,12 +670,13 @@ public final class PartitionReplica {
             return;
         }
         long stored = store(fetched.previous().index(), fetched.entries());
-        if (stored < DurableState.lastIndexOf(fetched.previous().index(), fetched.entries())) {
+        if (stored
+                < DurableReplicaState.lastIndexOf(fetched.previous().index(), fetched.entries())) {
             follow(null, clock.times().election()); // too little disk space to lead
             return;
         }
         if (!fetched.last() && !fetched.entries().isEmpty()) {
-            actions.send(from, new Message.Fetch(state.promised(), stored));
+            actions.send(from, new ReplicationMessage.Fetch(state.promised(), stored));
         }
         countOwnLog(candidate);
     }
@@ -693,7 +690,7 @@ public final class PartitionReplica {
     // ---- Following
 
     /** Handles a leader's entries or heartbeat (rules A1 to A6). */
-    private void onAppend(Member from, Message.Append append) {
+    private void onAppend(Member from, ReplicationMessage.Append append) {
         if (append.term() < state.promised()) {
             reject(from, append, /* hint= */ 0);
             return;
@@ -713,7 +710,7 @@ public final class PartitionReplica {
             dormancy.onIdleRound();
             idleAllowance =
                     dormancy.isExpectedByFollower()
-                            ? Dormancy.HEARTBEAT_MILLIS
+                            ? IdlePartitionDetector.HEARTBEAT_MILLIS
                             : clock.times().idleHeartbeat();
         }
         follow(from, idleAllowance + electionTimeout());
@@ -721,7 +718,7 @@ public final class PartitionReplica {
         probedMillis = NEVER;
         yields = 0;
         abstention.onLeaderHeard();
-        if (append.watermark() == Message.Append.FORGOTTEN) {
+        if (append.watermark() == ReplicationMessage.Append.FORGOTTEN) {
             actions.onForgotten();
             return;
         }
@@ -733,7 +730,7 @@ public final class PartitionReplica {
             leaderCommitIndex = 0; // a recovered log may be shorter (M6)
         }
         leaderCommitIndex = Math.max(leaderCommitIndex, append.watermark());
-        LogPoint previous = append.previous();
+        TermIndex previous = append.previous();
         if (!state.contains(previous)) { // log mismatch (A3)
             long last = log.end().index();
             reject(from, append, previous.index() > last ? last : state.commitIndex());
@@ -746,9 +743,9 @@ public final class PartitionReplica {
         }
         divergence.onLeaderMatched();
         long settled = state.settledIndex();
-        List<ReplicaLog.Entry> entries = HistoryAdmission.admitted(append, self, log);
+        List<ReplicaLog.Entry> entries = CatchUpBackpressure.admitted(append, self, log);
         long match = store(previous.index(), entries); // may be before the log's end (A5)
-        if (match == DurableState.BROKEN_CHAIN) {
+        if (match == DurableReplicaState.BROKEN_CHAIN) {
             return;
         }
         // A message that lies within a local lost run proves nothing about earlier entries (L1).
@@ -767,7 +764,7 @@ public final class PartitionReplica {
             if (state.promised() == term && !isAnswered) { // a newer promise cancels the ACK (D2)
                 actions.send(
                         from,
-                        new Message.Ack(
+                        new ReplicationMessage.Ack(
                                 term, append.round(), term, true, match, log.end().index()));
             }
         });
@@ -775,10 +772,10 @@ public final class PartitionReplica {
 
     /**
      * Returns true if the leader would otherwise resend committed entries that a cloned log already
-     * has (rule N6). Older leaders can make a member a voter while it is still cloning.
+     * has (rule N6).
      */
-    private boolean shouldSkipTo(long index, Message.Append append) {
-        long sent = DurableState.lastIndexOf(append.previous().index(), append.entries());
+    private boolean shouldSkipTo(long index, ReplicationMessage.Append append) {
+        long sent = DurableReplicaState.lastIndexOf(append.previous().index(), append.entries());
         // A heartbeat at index 0 does not reveal the leader's position (A10).
         return sent > 0
                 && sent < index
@@ -787,13 +784,13 @@ public final class PartitionReplica {
     }
 
     /** Returns true if this heartbeat round was already acknowledged and needs no new ACK. */
-    private boolean isLastAnswered(long term, Message.Round round) {
+    private boolean isLastAnswered(long term, ReplicationMessage.Round round) {
         return lastAnsweredTerm == term && round.equals(lastAnswered);
     }
 
-    private void reject(Member from, Message.Append append, long hint) {
-        Message answer =
-                new Message.Ack(
+    private void reject(Member from, ReplicationMessage.Append append, long hint) {
+        ReplicationMessage answer =
+                new ReplicationMessage.Ack(
                         append.term(),
                         append.round(),
                         state.promised(),
@@ -804,7 +801,7 @@ public final class PartitionReplica {
     }
 
     /** Responds to a diverged leader only until the first differing entry is found (rule A9). */
-    private void seekDivergence(Member from, Message.Append append) {
+    private void seekDivergence(Member from, ReplicationMessage.Append append) {
         divergence.onDiverged(from);
         long next = divergence.narrowSearch(append);
         if (next != DivergenceDetector.FOUND) {
@@ -812,18 +809,18 @@ public final class PartitionReplica {
         }
     }
 
-    /** See {@link DurableState#store}. */
+    /** See {@link DurableReplicaState#store}. */
     private long store(long previousIndex, List<ReplicaLog.Entry> entries) {
         assert !(role instanceof LeaderState) : "A4: a leader must not overwrite its log";
         long stored = state.store(previousIndex, entries);
-        if (stored == DurableState.BROKEN_CHAIN) {
+        if (stored == DurableReplicaState.BROKEN_CHAIN) {
             divergence.onBrokenChain(entries);
         }
         return stored;
     }
 
     /** Starts a pre-vote when the leader asks this replica to take over (rule H3). */
-    private void onCampaign(Message.Campaign campaign) {
+    private void onCampaign(ReplicationMessage.Campaign campaign) {
         boolean isFree =
                 role instanceof ReplicaRole.Follower || role instanceof ReplicaRole.Probing;
         if (campaign.term() == state.promised() && isFree && !isAskedToLead()) {
@@ -875,7 +872,7 @@ public final class PartitionReplica {
     /** Sends pending entries, commit indexes and heartbeats to the members. */
     public void flush(long nowMillis) {
         clock.set(nowMillis);
-        if (waitingFetch instanceof WaitingFetch(Member from, Message.Fetch fetch)) {
+        if (waitingFetch instanceof WaitingFetch(Member from, ReplicationMessage.Fetch fetch)) {
             waitingFetch = null;
             onFetch(from, fetch);
         }
@@ -889,7 +886,7 @@ public final class PartitionReplica {
     }
 
     /** Steps down if an ACK reveals a later term; otherwise commits what a quorum now has. */
-    private void onAck(Member from, Message.Ack ack) {
+    private void onAck(Member from, ReplicationMessage.Ack ack) {
         actions.onRoundTrip(clock.now() - ack.round().sentAtMillis());
         highestTerm = Math.max(highestTerm, ack.promised());
         if (!(role instanceof LeaderState leading) || ack.term() != state.promised()) {
@@ -921,7 +918,7 @@ public final class PartitionReplica {
     /** Runs a leader's periodic checks of its quorum, leadership transfer and membership. */
     private void checkFollowers(LeaderState leading) {
         replicator.onTick(leading);
-        Configuration configuration = log.configuration();
+        VoterConfiguration configuration = log.configuration();
         // A new partition has no clients yet, and a sole follower could not take over.
         boolean isIrreplaceable =
                 configuration.isGrowingToServe() && configuration.voters().size() == 2;
@@ -935,7 +932,7 @@ public final class PartitionReplica {
         changeMembers(leading, configuration);
     }
 
-    private void changeMembers(LeaderState leading, Configuration configuration) {
+    private void changeMembers(LeaderState leading, VoterConfiguration configuration) {
         if (reconfigurer.changeMembers(leading, configuration)) {
             countOwnCopy(leading);
         }
@@ -970,23 +967,11 @@ public final class PartitionReplica {
         return index < 0 ? log.configuration().voters().size() : index;
     }
 
-    private void sendToOtherVoters(Message message) {
+    private void sendToOtherVoters(ReplicationMessage message) {
         for (Member voter : log.configuration().voters()) {
             if (!voter.equals(self)) {
                 actions.send(voter, message);
             }
-        }
-    }
-
-    /**
-     * @deprecated Use {@link #setFullNodes}.
-     */
-    @Deprecated
-    public void onDiskFull(long nowMillis) {
-        if (role instanceof LeaderState leading && nowMillis >= leading.nextHandOver) {
-            clock.set(nowMillis);
-            transfer.postponeHandOver(leading);
-            handOver(nowMillis);
         }
     }
 }

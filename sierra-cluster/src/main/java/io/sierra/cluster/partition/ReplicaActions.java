@@ -1,11 +1,12 @@
 package io.sierra.cluster.partition;
 
-import io.sierra.protocol.internal.Internal;
-
-/** The side effects that a {@link PartitionReplica} requests from its owner. */
+/**
+ * The side effects, such as sending a message or persisting a term, that the replication state
+ * machine ({@link PartitionReplica}) asks its owner to perform.
+ */
 public interface ReplicaActions {
     /** Sends a message immediately. Delivery is not guaranteed. */
-    void send(Member to, Message message);
+    void send(Member to, ReplicationMessage message);
 
     /** Persists the promised term, which never decreases. */
     void writePromise(long promised);
@@ -14,11 +15,9 @@ public interface ReplicaActions {
     default void onForgotten() {}
 
     /** Receives the time between a request and its response. */
-    @Internal
     default void onRoundTrip(long millis) {}
 
     /** Receives a delay that matters only if it is long, such as a gap between heartbeats. */
-    @Internal
     default void onDelay(long millis) {}
 
     /** Called on stepping down. Appends that await their commit end with an unknown outcome. */

@@ -1,15 +1,18 @@
 package io.sierra.cluster.partition;
 
-/** The time of a replica's current input, and the timeouts that apply, in milliseconds. */
+/**
+ * The current time and the timeouts as the replication state machine sees them, in milliseconds.
+ * The caller sets the time with each input, so the protocol never reads a real clock.
+ */
 final class ReplicaClock {
     /** A time that precedes all others, and can be subtracted without overflow. */
     static final long NEVER = Long.MIN_VALUE / 2;
 
-    private final Times baseTimes;
-    private Times times;
+    private final ReplicationTimeouts baseTimes;
+    private ReplicationTimeouts times;
     private long now;
 
-    ReplicaClock(Times times, long nowMillis) {
+    ReplicaClock(ReplicationTimeouts times, long nowMillis) {
         this.baseTimes = times;
         this.times = times;
         this.now = nowMillis;
@@ -23,11 +26,11 @@ final class ReplicaClock {
         now = nowMillis;
     }
 
-    Times times() {
+    ReplicationTimeouts times() {
         return times;
     }
 
-    void setTimes(Times changed) {
+    void setTimes(ReplicationTimeouts changed) {
         times = changed;
     }
 

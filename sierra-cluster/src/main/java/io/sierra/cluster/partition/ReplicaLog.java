@@ -1,6 +1,5 @@
 package io.sierra.cluster.partition;
 
-import io.sierra.protocol.internal.Internal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,19 +18,17 @@ public interface ReplicaLog {
         long term();
 
         /** Returns the voters if this is a CONFIG entry; otherwise null. */
-        @Nullable Configuration configuration();
+        @Nullable VoterConfiguration configuration();
 
         /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
         /** Returns true for a lost run, whose term is only a lower bound (rule L1). */
-        @Internal
         default boolean isLost() {
             return false;
         }
 
         /** Returns true for a lost run that no entry followed at its repair (rule L4). */
-        @Internal
         default boolean hasGuessedEnd() {
             return false;
         }
@@ -53,7 +50,7 @@ public interface ReplicaLog {
     }
 
     /** Returns the term and index of the last entry. */
-    LogPoint end();
+    TermIndex end();
 
     /** Returns the last index of any expired or lost run, even of length 1; 0 if there is none. */
     default long lastGoneIndex() {
@@ -61,37 +58,31 @@ public interface ReplicaLog {
     }
 
     /** Returns an index after which the log has no accepted loss (rule M8). */
-    @Internal
     default long lossBound() {
         return 0;
     }
 
     /** Returns true if the entry is in a lost run. May read the disk. */
-    @Internal
     default boolean isLost(long index) {
         return false;
     }
 
     /** Returns the first index of the lost runs with a guessed end that end the log, or 0 (L7). */
-    @Internal
     default long guessedFrom() {
         return 0;
     }
 
     /** Returns true if the last CONFIG entry is known to be in a lost run (rule L5). */
-    @Internal
     default boolean isConfigurationLost() {
         return false;
     }
 
     /** Returns true if an uncommitted entry has the last index and the digest of a lost run. */
-    @Internal
     default boolean hasEndOf(Entry lostRun) {
         return false;
     }
 
-    /** Returns the entries as they may be sent; none if a node cannot store them yet (rule M8). */
-    @Internal
+    /** Returns the entries as they may be sent. */
     default List<Entry> toSend(List<Entry> entries) {
         return entries;
     }
@@ -113,7 +104,6 @@ public interface ReplicaLog {
     }
 
     /** Returns the number of the segment with this entry, or -1 if the entry is recent. */
-    @Internal
     default int oldSegmentOf(long index) {
         return -1;
     }
@@ -131,7 +121,6 @@ public interface ReplicaLog {
     List<Entry> entriesFrom(long index);
 
     /** Like {@link #entriesFrom(long)}; a probe reads only one entry from the disk. */
-    @Internal
     default List<Entry> entriesFrom(long index, boolean isProbe) {
         return entriesFrom(index);
     }
@@ -149,7 +138,6 @@ public interface ReplicaLog {
      *
      * @param isUrgent whether a quorum may come to depend on the entries
      */
-    @Internal
     default boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
         return true;
     }
@@ -163,10 +151,10 @@ public interface ReplicaLog {
     boolean writeStart(long term);
 
     /** Appends a CONFIG entry; returns false if the disk is full. */
-    boolean writeConfiguration(long term, Configuration configuration);
+    boolean writeConfiguration(long term, VoterConfiguration configuration);
 
     /** Returns the contents of the last CONFIG entry, committed or not (rule M1). */
-    Configuration configuration();
+    VoterConfiguration configuration();
 
     long configurationIndex();
 

@@ -17,7 +17,7 @@ sealed interface ReplicaRole
         final long askedUntil;
 
         /** Log ends of the voters that hear no leader. */
-        final Map<Member, LogPoint> ends = new HashMap<>();
+        final Map<Member, TermIndex> ends = new HashMap<>();
 
         Probing(long askedUntil) {
             this.askedUntil = askedUntil;
@@ -27,7 +27,7 @@ sealed interface ReplicaRole
     /** A replica that collects promises (votes) and fetches the entries that its log lacks. */
     final class Candidate implements ReplicaRole {
         /** Log ends of the voters that have promised. */
-        final Map<Member, LogPoint> ends = new HashMap<>();
+        final Map<Member, TermIndex> ends = new HashMap<>();
 
         /** The member from which entries are being fetched, or null. */
         @Nullable Member donor;

@@ -1,61 +1,62 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.remote.OfflineReplicas.Route;
-import io.sierra.cluster.remote.ReadFallback.RemoteRead;
+import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.ReadRequest.StreamProperty;
+import io.sierra.cluster.remote.RemoteReadFallback.RemoteRead;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
-import io.sierra.storage.read.ElsewhereException;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.read.BatchReadPrefetcher;
+import io.sierra.storage.read.EventCountAccumulator;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventTally;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
-import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
+import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.PartitionUnreachableException;
-import io.sierra.storage.read.ReadAhead;
-import io.sierra.storage.read.ReadHint;
+import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.segment.LostRange;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.StreamListNotReadyException;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.read.WouldBlockException;
+import io.sierra.storage.segment.LostEventRange;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads any partition from any node. Committed events never change, so the local store serves a
- * read whenever it reaches the read's watermark, even for a partition that is no longer assigned to
- * this node. Otherwise, or if the local replica is offline or corrupt, another node serves the
- * read.
+ * Reads any partition of the cluster on this node, from the local store or through another node.
+ * Committed events never change, so the local store serves a read whenever it has the events up to
+ * the read's upper bound (watermark), even for a partition that is no longer assigned to this node.
+ * Otherwise, or if the local replica is offline or corrupt, another node serves the read.
  */
 final class ClusterReader implements EventReader {
     private final Partitioning partitioning;
     private final EventReader store;
     private final IntFunction<@Nullable Failure> storeFailures;
-    private final KnownPartitions known;
+    private final PartitionMetadataCache known;
     private final @Nullable RemoteReadClient others;
     private final Duration timeout;
     private final IntConsumer onEndAdvanced;
@@ -68,7 +69,7 @@ final class ClusterReader implements EventReader {
             Partitioning partitioning,
             EventReader store,
             IntFunction<@Nullable Failure> storeFailures,
-            KnownPartitions known,
+            PartitionMetadataCache known,
             RemoteReadClient others,
             Duration timeout,
             IntConsumer onEndAdvanced) {
@@ -132,10 +133,10 @@ final class ClusterReader implements EventReader {
         return prefetched != null && prefetched.covers(partitionId, sequence);
     }
 
-    private RemoteReadClient others() throws ElsewhereException {
+    private RemoteReadClient others() throws WouldBlockException {
         RemoteReadClient reachable = others;
         if (reachable == null) {
-            throw new ElsewhereException();
+            throw new WouldBlockException();
         }
         return reachable;
     }
@@ -179,7 +180,7 @@ final class ClusterReader implements EventReader {
 
     /** Reads ahead in this node's store only. */
     @Override
-    public ReadAhead readAhead() {
+    public BatchReadPrefetcher readAhead() {
         return store.readAhead();
     }
 
@@ -254,7 +255,7 @@ final class ClusterReader implements EventReader {
                     throw e;
                 }
                 if (!isForwarded(partitionId)) {
-                    return ReadFallback.after(e, remote);
+                    return RemoteReadFallback.after(e, remote);
                 }
             }
         }
@@ -333,7 +334,7 @@ final class ClusterReader implements EventReader {
                 visitor,
                 (rest, left) ->
                         new ReadRequest.PartitionEvents(
-                                part, rest, left, SelectiveVisitor.queryOf(visitor)),
+                                part, rest, left, FilteringEventVisitor.queryOf(visitor)),
                 EventPage::partitionSequence,
                 wait);
     }
@@ -344,7 +345,6 @@ final class ClusterReader implements EventReader {
         return readExpired(partitionId, firstSequence, endSequence, /* needsVersions= */ true);
     }
 
-    @Internal
     @Override
     public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
             throws IOException {
@@ -368,9 +368,8 @@ final class ClusterReader implements EventReader {
                 wait -> ExpiredRangeCodec.read(askExpired(request, wait)));
     }
 
-    @Internal
     @Override
-    public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         long end = sequence + 1;
         ReadRequest.ExpiredEvents request =
                 new ReadRequest.ExpiredEvents(
@@ -411,7 +410,7 @@ final class ClusterReader implements EventReader {
             PositionExtractor position,
             Duration wait)
             throws IOException {
-        SkipBudget budget = SelectiveVisitor.skipBudgetOf(visitor);
+        ScanSkipBudget budget = FilteringEventVisitor.skipBudgetOf(visitor);
         int step = range.isBackwards() ? -1 : 1;
         ScanRange wanted = range;
         long left = count;
@@ -426,13 +425,13 @@ final class ClusterReader implements EventReader {
                     if (!page.isSkipped()) {
                         afterLastEvent = position.of(page) + step;
                         left = visitor.onEvent(page) ? left - 1 : 0;
-                    } else if (!((SelectiveVisitor) visitor)
+                    } else if (!((FilteringEventVisitor) visitor)
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {
                         left = 0;
                     }
                 }
                 long next = answer.value();
-                if (budget != null && SkipBudget.hasPaused(afterLastEvent, next)) {
+                if (budget != null && ScanSkipBudget.hasPaused(afterLastEvent, next)) {
                     budget.spendAll();
                     return next;
                 }
@@ -467,12 +466,12 @@ final class ClusterReader implements EventReader {
     @Override
     public long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        return streamVersion(streamId, partitionKey, watermark, ReadHint.NONE);
+        return streamVersion(streamId, partitionKey, watermark, PrefetchedLookup.NONE);
     }
 
     @Override
     public long streamVersion(
-            StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
+            StreamId streamId, PartitionKey partitionKey, long watermark, PrefetchedLookup hint)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return read(
@@ -497,11 +496,6 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
-        return lifeStart(streamId, partitionKey, watermark(partitioning.partitionOf(partitionKey)));
-    }
-
-    @Override
     public TrimTombstoneMetadata trimHistory(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
@@ -515,47 +509,37 @@ final class ClusterReader implements EventReader {
     private TrimTombstoneMetadata remoteTrimHistory(
             StreamId streamId, PartitionKey partitionKey, long watermark, Duration wait)
             throws IOException {
-        try {
-            ReadResponse.Found answer =
-                    lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark, wait);
-            return new TrimTombstoneMetadata(
-                    answer.value(),
-                    new MessageReader(answer.events()).int64(),
-                    /* isByAge= */ false);
-        } catch (OlderReleaseException _) {
-            return TrimTombstoneMetadata.NONE;
-        }
+        ReadResponse.Found answer =
+                lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark, wait);
+        return new TrimTombstoneMetadata(
+                answer.value(), new MessageReader(answer.events()).int64(), /* isByAge= */ false);
     }
 
     @Override
-    public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return read(
                 partitionId,
                 watermark,
-                () -> store.lifeStart(streamId, partitionKey, watermark),
-                wait -> remoteLifeStart(streamId, partitionKey, watermark, wait));
-    }
-
-    private long remoteLifeStart(
-            StreamId streamId, PartitionKey partitionKey, long watermark, Duration wait)
-            throws IOException {
-        try {
-            return lookUp(StreamProperty.GENERATION_START, streamId, partitionKey, watermark, wait)
-                    .value();
-        } catch (OlderReleaseException _) {
-            return 0; // nothing can be trimmed while such an old node is a member
-        }
+                () -> store.generationStart(streamId, partitionKey, watermark),
+                wait ->
+                        lookUp(
+                                        StreamProperty.GENERATION_START,
+                                        streamId,
+                                        partitionKey,
+                                        watermark,
+                                        wait)
+                                .value());
     }
 
     @Override
     public boolean get(EventId id, EventVisitor visitor) throws IOException {
-        return get(id, ReadHint.NONE, visitor);
+        return get(id, PrefetchedLookup.NONE, visitor);
     }
 
     @Override
-    public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
+    public boolean get(EventId id, PrefetchedLookup hint, EventVisitor visitor) throws IOException {
         int named = partitioning.partitionNamedBy(id);
         boolean isNamedNear = isNear(named);
         if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor, timeout)) {
@@ -563,11 +547,12 @@ final class ClusterReader implements EventReader {
         }
         // A lagging replica may not know an erasure yet, so it must not serve the event. An event
         // id need not name its partition, so the replica is checked once the event is found.
+        IntPredicate wasNear = nearFromNowOn();
         int[] lagging = {-1};
         boolean[] isDelivered = {false};
         EventVisitor unlessLagging =
                 event -> {
-                    isDelivered[0] = isNear(event.partitionId());
+                    isDelivered[0] = wasNear.test(event.partitionId());
                     lagging[0] = isDelivered[0] ? -1 : event.partitionId();
                     return isDelivered[0] && visitor.onEvent(event);
                 };
@@ -580,7 +565,7 @@ final class ClusterReader implements EventReader {
             if (isDelivered[0]) {
                 throw e;
             }
-            return ReadFallback.after(
+            return RemoteReadFallback.after(
                     e, wait -> find(id, boundsOf(watermarks(partitioning)), visitor, wait));
         }
         if (isDelivered[0]) {
@@ -589,19 +574,32 @@ final class ClusterReader implements EventReader {
         if (lagging[0] >= 0) {
             return find(id, List.of(wholeOf(lagging[0])), visitor, timeout);
         }
-        if (findInRemotePartitions(id, isNamedNear ? -1 : named, visitor)) {
+        if (findInRemotePartitions(
+                id, wasNear.or(other -> other == named && !isNamedNear), visitor)) {
             return true;
         }
         requireForwarded(notServed);
         return false;
     }
 
-    private boolean findInRemotePartitions(EventId id, int excludedId, EventVisitor visitor)
-            throws IOException {
+    /** Like {@link #isNear}, but a replica that lags now never counts, even once it catches up. */
+    private IntPredicate nearFromNowOn() {
+        BitSet lagging = new BitSet();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            long reported = known.endOf(id);
+            if (reported > 0 && reported > localEnd(id)) {
+                lagging.set(id);
+            }
+        }
+        return id -> !lagging.get(id) && isNear(id);
+    }
+
+    private boolean findInRemotePartitions(
+            EventId id, IntPredicate isSearched, EventVisitor visitor) throws IOException {
         IOException notServed = null;
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
-            if (partitionId != excludedId && !isNear(partitionId)) {
+            if (!isSearched.test(partitionId)) {
                 try {
                     remoteParts.add(wholeOf(partitionId));
                 } catch (PartitionUnreachableException | PartitionFailedException e) {
@@ -656,7 +654,9 @@ final class ClusterReader implements EventReader {
         try (ReadResponse.Found answer =
                 others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), wait)) {
             EventPage page = new EventPage(answer.events(), answer.reservation());
-            if (!page.next()) {
+            // A node of protocol 13 also searches the other partitions, in which it may lag.
+            if (!page.next()
+                    || parts.stream().noneMatch(part -> part.partitionId() == page.partitionId())) {
                 return false;
             }
             // A client that has seen an event must also see it when scanning the partition.
@@ -681,7 +681,8 @@ final class ClusterReader implements EventReader {
             notServed = e; // another node may have the stream
             remoteParts = extractRemote(watermarks.clone()); // a replica may have gone offline
         } catch (IOException e) {
-            return ReadFallback.after(e, wait -> findStream(streamId, boundsOf(watermarks), wait));
+            return RemoteReadFallback.after(
+                    e, wait -> findStream(streamId, boundsOf(watermarks), wait));
         }
         if (findStream(streamId, remoteParts, timeout)) {
             return true;
@@ -701,15 +702,15 @@ final class ClusterReader implements EventReader {
     // ---- Lists
 
     @Override
-    public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
+    public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
             throws IOException {
-        List<StreamPage> pages =
+        List<StreamListPage> pages =
                 collect(
                         watermarks,
                         here -> store.listStreams(range, count, here),
                         asked -> new ReadRequest.ListStreams(asked, range, count),
                         StreamPageCodec::read);
-        return pages.size() == 1 ? pages.getFirst() : StreamPage.merge(pages, count);
+        return pages.size() == 1 ? pages.getFirst() : StreamListPage.merge(pages, count);
     }
 
     private interface LocalListing<T> {
@@ -730,7 +731,8 @@ final class ClusterReader implements EventReader {
             listings.add(local.of(here));
         } catch (IOException e) {
             responses.addAll(
-                    ReadFallback.after(e, wait -> listRemotely(boundsOf(here), request, wait)));
+                    RemoteReadFallback.after(
+                            e, wait -> listRemotely(boundsOf(here), request, wait)));
         }
         responses.forEach(response -> listings.add(decoder.apply(response)));
         return listings;
@@ -747,12 +749,8 @@ final class ClusterReader implements EventReader {
         if (by != EventGrouping.NONE) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
-        try {
-            return sumCounts(
-                    prefix, by, watermarks, asked -> new ReadRequest.CountPrefix(asked, prefix));
-        } catch (OlderReleaseException _) {
-            return EventReader.super.countEvents(prefix, by, watermarks);
-        }
+        return sumCounts(
+                prefix, by, watermarks, asked -> new ReadRequest.CountPrefix(asked, prefix));
     }
 
     private EventCounts sumCounts(
@@ -761,7 +759,7 @@ final class ClusterReader implements EventReader {
             long[] watermarks,
             RemoteReadClient.RequestFactory request)
             throws IOException {
-        EventTally tally = new EventTally();
+        EventCountAccumulator tally = new EventCountAccumulator();
         collect(
                         watermarks,
                         here -> store.countEvents(prefix, by, here),
@@ -795,32 +793,16 @@ final class ClusterReader implements EventReader {
             Duration wait)
             throws IOException {
         List<MessageReader> lists = new ArrayList<>();
-        for (ReadResponse.Found answer : askForLists(parts, request, wait)) {
+        if (parts.isEmpty()) {
+            return lists;
+        }
+        for (ReadResponse.Found answer : others().askAll(parts, request, wait)) {
             if (answer.value() < 0) {
                 int bucketId = partitioning.bucketOf(parts.getFirst().partitionId());
-                throw new ListIncompleteException(bucketId, (int) -answer.value());
+                throw new StreamListNotReadyException(bucketId, (int) -answer.value());
             }
             lists.add(new MessageReader(answer.events()));
         }
         return lists;
-    }
-
-    private List<ReadResponse.Found> askForLists(
-            List<ReadRequest.PartitionBound> parts,
-            RemoteReadClient.RequestFactory request,
-            Duration wait)
-            throws IOException {
-        try {
-            return parts.isEmpty() ? List.of() : others().askAll(parts, request, wait);
-        } catch (PartitionUnreachableException e) {
-            // Older releases report an unsupported request only in the error text.
-            if (String.valueOf(e.getMessage()).contains(MessageReader.UNKNOWN_QUESTION)) {
-                throw new IOException(
-                        "cannot list streams: another node runs an older version that does not"
-                                + " support it",
-                        e);
-            }
-            throw e;
-        }
     }
 }

@@ -4,6 +4,9 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.bucket.EraseStatus;
 
+/**
+ * Encodes and decodes a node's erasure progress ({@link EraseStatus}) in messages between nodes.
+ */
 final class EraseStatusCodec {
     private EraseStatusCodec() {}
 

@@ -5,6 +5,10 @@ import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventCounts;
 import java.util.TreeMap;
 
+/**
+ * Encodes and decodes the result of counting events ({@link EventCounts}) in messages between
+ * nodes.
+ */
 final class EventCountsCodec {
     private EventCountsCodec() {}
 

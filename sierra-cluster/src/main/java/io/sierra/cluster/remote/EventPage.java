@@ -1,8 +1,8 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
+import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageWriter;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoredBytes;
@@ -48,7 +48,8 @@ final class EventPage implements EventView {
     private static final int PAYLOAD_LENGTH = METADATA_LENGTH + Integer.BYTES;
     private static final int HEADER_LENGTH = PAYLOAD_LENGTH + Integer.BYTES;
 
-    private static final byte[] ERASED_NAME = Erasure.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] ERASED_NAME =
+            Tombstone.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
 
     private final ByteBuffer bytes;
     private final @Nullable Reservation reservation;

@@ -2,14 +2,14 @@ package io.sierra.cluster.remote;
 
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.selection.IndexQuery;
 import java.util.concurrent.Semaphore;
 
 /**
  * Writes the events of one response as an {@link EventPage}. Close it once the response is sent.
  */
-final class EventPageWriter implements SelectiveVisitor, AutoCloseable {
+final class EventPageWriter implements FilteringEventVisitor, AutoCloseable {
     private final MessageWriter out;
     private final long allowedBytes;
     private final IndexQuery query;

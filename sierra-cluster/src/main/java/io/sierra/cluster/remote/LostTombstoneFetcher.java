@@ -1,9 +1,9 @@
 package io.sierra.cluster.remote;
 
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.EventFieldCopier.payloadOf;
 
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Applies the tombstones that a bucket has lost and other replicas have (rule L8). Thread-safe. */
+/**
+ * Fetches from other replicas the tombstones (records of erasures and trims) that a local bucket
+ * has lost to corruption, and applies them, so that deleted events stay deleted (rule L8).
+ * Thread-safe.
+ */
 final class LostTombstoneFetcher {
     private final BucketStore bucket;
     private final EventReader local;
@@ -53,8 +57,8 @@ final class LostTombstoneFetcher {
             ReadRequest request =
                     new ReadRequest.StreamEvents(
                             new ReadRequest.PartitionBound(id, end),
-                            Erasure.STREAM,
-                            Erasure.keyOf(id),
+                            Tombstone.STREAM,
+                            Tombstone.keyOf(id),
                             new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false),
                             Long.MAX_VALUE);
             try (ReadResponse.Found answer = others.readFrom(source.node, request)) {

@@ -2,7 +2,6 @@ package io.sierra.cluster.remote;
 
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -25,7 +24,7 @@ record PartitionMetadata(
         List<Integer> voters) {
     /**
      * Maps the partition id to a negative id, and back. A negative id marks a sender that hears no
-     * leader; older releases ignore such metadata.
+     * leader.
      */
     PartitionMetadata withInvertedId() {
         return new PartitionMetadata(
@@ -44,8 +43,7 @@ record PartitionMetadata(
                 .number(configurationIndex)
                 .number(confirmedIndex)
                 .number(end)
-                .number(voters.size());
-        voters.forEach(out::number);
+                .list(voters, voter -> out.number(voter));
     }
 
     static PartitionMetadata read(MessageReader in) {
@@ -56,15 +54,6 @@ record PartitionMetadata(
                 in.number(),
                 in.number(),
                 in.number(),
-                readVoters(in));
-    }
-
-    private static List<Integer> readVoters(MessageReader in) {
-        int count = in.count();
-        List<Integer> voters = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            voters.add(in.smallNumber());
-        }
-        return List.copyOf(voters);
+                List.copyOf(in.list(in::smallNumber)));
     }
 }

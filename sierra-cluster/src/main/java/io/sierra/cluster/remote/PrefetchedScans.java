@@ -1,11 +1,10 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.routing.MessageReader;
-import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -19,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that one reply has fetched from other nodes in batches. For whatever is missing here,
- * the reader sends an ordinary request, which also handles failures and older releases. Not
- * thread-safe.
+ * Prefetches and buffers the events of many remote partitions with batched requests, while one
+ * reply to a client is built. For whatever is missing here, the reader sends an ordinary request,
+ * which also handles failures. Not thread-safe.
  */
 final class PrefetchedScans {
     /** Each further batch from a node asks for this many times more events. */
@@ -76,7 +75,7 @@ final class PrefetchedScans {
         eventsByNode.clear();
         bytesLeft = Share.PREFETCH_PER_FEED_PAGE.bytes();
         for (PartitionScan scan : scans) {
-            others.holderWith(Capability.BATCHED_SCANS, scan.partitionId())
+            others.liveHolderOf(scan.partitionId())
                     .ifPresent(node -> {
                         buffers.put(scan.partitionId(), new Buffer(scan, node));
                         eventsByNode.merge(node, 1L, Long::sum);

@@ -1,6 +1,5 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.protocol.event.EventGrouping;
@@ -10,12 +9,11 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamRange;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -23,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A request to read from another node's store. */
 sealed interface ReadRequest {
-    int SCAN_STREAM = 1;
-    int SCAN_PARTITION = 2;
+    // Codes 1 and 2 are retired.
     int LAST_VERSION = 3;
     int FIND_EVENT = 4;
     int FIND_STREAM = 5;
@@ -42,10 +39,7 @@ sealed interface ReadRequest {
     int CLOCK_JUMP = 27;
     int SCAN_BATCH = 30;
 
-    /**
-     * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text filter. They need their
-     * own codes because an older release would misread the extra field as the count.
-     */
+    /** Codes of {@link StreamEvents} and {@link PartitionEvents} with a text filter. */
     int SEARCH_STREAM = 11;
 
     int SEARCH_PARTITION = 12;
@@ -53,14 +47,9 @@ sealed interface ReadRequest {
     /** Returns the partitions to read; a node that lags in any of them rejects the request. */
     List<PartitionBound> parts();
 
-    /** Returns the capability that the receiver needs; null if all releases support the request. */
-    default @Nullable Capability needs() {
-        return null;
-    }
-
     /**
      * Returns true if the response contains events. Such a request is followed by the longest
-     * response that it allows, which older releases neither send nor read.
+     * response that it allows.
      */
     default boolean returnsEvents() {
         return this instanceof StreamEvents
@@ -70,7 +59,7 @@ sealed interface ReadRequest {
 
     /**
      * Returns the events that a partition scan must not skip. The query follows the longest allowed
-     * response, where older releases ignore the query and return all events.
+     * response.
      */
     default IndexQuery query() {
         return IndexQuery.ALL;
@@ -79,8 +68,7 @@ sealed interface ReadRequest {
     default void writeQuery(MessageWriter out) {
         for (Set<Integer> terms :
                 List.of(query().names(), query().categories(), query().additional())) {
-            out.number(terms.size());
-            terms.forEach(term -> out.number(Integer.toUnsignedLong(term)));
+            out.list(terms, term -> out.number(Integer.toUnsignedLong(term)));
         }
     }
 
@@ -99,11 +87,7 @@ sealed interface ReadRequest {
     }
 
     private static Set<Integer> terms(MessageReader in) {
-        Set<Integer> terms = new HashSet<>();
-        for (int left = in.count(); left > 0; left--) {
-            terms.add((int) in.number());
-        }
-        return terms;
+        return new HashSet<>(in.list(in::smallNumber));
     }
 
     /** A partition, and the exclusive end sequence up to which to read it. */
@@ -119,40 +103,16 @@ sealed interface ReadRequest {
         }
     }
 
-    /** A stream scan over an inclusive version range, sent only by older releases. */
-    record OldScanStream(
-            PartitionBound part,
-            StreamId streamId,
-            PartitionKey key,
-            long first,
-            long last,
-            long count)
-            implements SinglePartition {}
-
-    /** A partition scan over an inclusive sequence range, sent only by older releases. */
-    record OldScanPartition(PartitionBound part, long first, long last, long count)
-            implements SinglePartition {}
-
     /** Requests the events of a stream in a range of versions. */
     record StreamEvents(
             PartitionBound part, StreamId streamId, PartitionKey key, ScanRange range, long count)
-            implements SinglePartition {
-        @Override
-        public @Nullable Capability needs() {
-            return range.selection().hasText() ? Capability.SEARCH : null;
-        }
-    }
+            implements SinglePartition {}
 
     /** Requests the events of a partition in a range of sequences. */
     record PartitionEvents(PartitionBound part, ScanRange range, long count, IndexQuery query)
             implements SinglePartition {
         PartitionEvents(PartitionBound part, ScanRange range, long count) {
             this(part, range, count, IndexQuery.ALL);
-        }
-
-        @Override
-        public @Nullable Capability needs() {
-            return range.selection().hasText() ? Capability.SEARCH : null;
         }
     }
 
@@ -166,11 +126,6 @@ sealed interface ReadRequest {
         public List<PartitionBound> parts() {
             return List.of(); // each scan succeeds or fails on its own
         }
-
-        @Override
-        public Capability needs() {
-            return Capability.BATCHED_SCANS;
-        }
     }
 
     /** A scan, and the time of the event before it; 0 if the first event is needed in any case. */
@@ -179,35 +134,28 @@ sealed interface ReadRequest {
     /** Requests one property of a stream. */
     record StreamLookup(
             StreamProperty property, PartitionBound part, StreamId streamId, PartitionKey key)
-            implements SinglePartition {
-        @Override
-        public @Nullable Capability needs() {
-            return property.needs;
-        }
-    }
+            implements SinglePartition {}
 
     /** The subject of a {@link StreamLookup}. */
     enum StreamProperty {
         /** The version of the stream's last event. */
-        LAST_VERSION(ReadRequest.LAST_VERSION, /* needs= */ null),
+        LAST_VERSION(ReadRequest.LAST_VERSION),
         /** The version at which the stream's current generation starts. */
-        GENERATION_START(ReadRequest.GENERATION_START, Capability.LIVES),
+        GENERATION_START(ReadRequest.GENERATION_START),
         /** The number of the stream's previous trim tombstone, and its latest trimmed time. */
-        TRIM_HISTORY(ReadRequest.TRIM_HISTORY, Capability.TRIM_TIMES);
+        TRIM_HISTORY(ReadRequest.TRIM_HISTORY);
 
         private final int code;
-        private final @Nullable Capability needs;
 
-        StreamProperty(int code, @Nullable Capability needs) {
+        StreamProperty(int code) {
             this.code = code;
-            this.needs = needs;
         }
     }
 
     /** Requests what has expired in a range of sequences; see {@link ExpiredRangeCodec}. */
     record ExpiredEvents(PartitionBound part, long first, long end, boolean needsVersions)
             implements SinglePartition {
-        /** Any query waives the last versions. Releases before 0.10.0 still return them. */
+        /** Any query waives the last versions. */
         @Override
         public IndexQuery query() {
             return needsVersions ? IndexQuery.ALL : IndexQuery.SERVER_TIMES;
@@ -220,14 +168,14 @@ sealed interface ReadRequest {
         }
     }
 
-    /** Requests an event by id; a match outside {@code parts} is also returned. */
+    /** Requests an event by id from the given partitions. */
     record FindEvent(List<PartitionBound> parts, EventId id) implements ReadRequest {}
 
     /** Asks whether a stream exists under any partition key. */
     record FindStream(List<PartitionBound> parts, StreamId streamId) implements ReadRequest {}
 
     /** Requests about {@code count} streams in id order; see {@link StreamPageCodec}. */
-    record ListStreams(List<PartitionBound> parts, StreamRange range, int count)
+    record ListStreams(List<PartitionBound> parts, StreamNameRange range, int count)
             implements ReadRequest {}
 
     /** Requests event counts; see {@link EventCountsCodec} for the response. */
@@ -235,33 +183,18 @@ sealed interface ReadRequest {
 
     /** Requests the number of streams with a prefix, and their total number of events. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record CountPrefix(List<PartitionBound> parts, byte[] prefix) implements ReadRequest {
-        @Override
-        public Capability needs() {
-            return Capability.PREFIX_COUNTS;
-        }
-    }
+    record CountPrefix(List<PartitionBound> parts, byte[] prefix) implements ReadRequest {}
 
     /** Requests a node's erasure progress for one stream, or for all streams if the id is null. */
     record ErasureProgress(List<PartitionBound> parts, @Nullable StreamId streamId)
-            implements ReadRequest {
-        @Override
-        public Capability needs() {
-            return Capability.ERASE_STATUS;
-        }
-    }
+            implements ReadRequest {}
 
     /** Asks a node to make a partition visible to its readers up to the given end. */
-    record MakeVisible(PartitionBound part) implements SinglePartition {
-        @Override
-        public Capability needs() {
-            return Capability.SHOW;
-        }
-    }
+    record MakeVisible(PartitionBound part) implements SinglePartition {}
 
     /**
      * Requests the end of the sequences that a node has stored for {@code ageMillis}, by its own
-     * clock. Needs no capability, as older releases cannot open a store with retention policies.
+     * clock.
      */
     record AgedEnd(int partitionId, long ageMillis) implements ReadRequest {
         @Override
@@ -275,11 +208,6 @@ sealed interface ReadRequest {
         @Override
         public List<PartitionBound> parts() {
             return List.of();
-        }
-
-        @Override
-        public Capability needs() {
-            return Capability.CLOCK_JUMPS;
         }
     }
 
@@ -297,15 +225,6 @@ sealed interface ReadRequest {
             case AgedEnd(int partitionId, long ageMillis) ->
                     out.code(AGED_END).number(partitionId).number(ageMillis);
             case MakeVisible(PartitionBound part) -> write(out.code(SHOW), part);
-            case OldScanStream scan -> {
-                write(out.code(SCAN_STREAM), scan.part);
-                out.streamId(scan.streamId).partitionKey(scan.key);
-                out.number(scan.first).number(scan.last).number(scan.count);
-            }
-            case OldScanPartition scan -> {
-                write(out.code(SCAN_PARTITION), scan.part);
-                out.number(scan.first).number(scan.last).number(scan.count);
-            }
             case StreamEvents request -> {
                 write(
                         out.code(
@@ -362,32 +281,20 @@ sealed interface ReadRequest {
         EventSelection selection = range.selection();
         out.number(range.first()).number(range.last()).code(range.isBackwards() ? 1 : 0);
         out.number(selection.fromMillis()).number(selection.toMillis());
-        out.number(selection.names().size());
-        selection.names().forEach(out::bytes);
+        out.list(selection.names(), out::bytes);
         if (selection.hasText()) {
             out.text(selection.text());
         }
     }
 
     private static void write(MessageWriter out, List<PartitionBound> parts) {
-        out.number(parts.size());
-        parts.forEach(part -> write(out, part));
+        out.list(parts, part -> write(out, part));
     }
 
     /** Decodes a request; throws a {@link RuntimeException} if it is malformed or unknown. */
     static ReadRequest read(MessageReader in) {
         int code = in.code();
         return switch (code) {
-            case SCAN_STREAM ->
-                    new OldScanStream(
-                            part(in),
-                            in.streamId(),
-                            in.partitionKey(),
-                            in.number(),
-                            in.number(),
-                            in.number());
-            case SCAN_PARTITION ->
-                    new OldScanPartition(part(in), in.number(), in.number(), in.number());
             case STREAM_EVENTS, SEARCH_STREAM ->
                     new StreamEvents(
                             part(in),
@@ -412,7 +319,7 @@ sealed interface ReadRequest {
                 yield new FindStream(parts(in), streamId);
             }
             case LIST_STREAMS -> {
-                StreamRange range = new StreamRange(in.bytes(), in.bytes());
+                StreamNameRange range = new StreamNameRange(in.bytes(), in.bytes());
                 int count = in.smallNumber();
                 yield new ListStreams(parts(in), range, count);
             }
@@ -431,17 +338,12 @@ sealed interface ReadRequest {
             }
             case SHOW -> new MakeVisible(part(in));
             case CLOCK_JUMP -> new ClockJump();
-            case SCAN_BATCH -> {
-                List<TimedScan> scans = new ArrayList<>();
-                for (int left = in.count(); left > 0; left--) {
-                    scans.add(
-                            new TimedScan(
-                                    new PartitionScan(
-                                            in.smallNumber(), range(in, code), in.number()),
-                                    in.number()));
-                }
-                yield new ScanBatch(scans, in.number(), in.smallNumber(), IndexQuery.ALL);
-            }
+            case SCAN_BATCH ->
+                    new ScanBatch(
+                            in.list(() -> timedScan(in)),
+                            in.number(),
+                            in.smallNumber(),
+                            IndexQuery.ALL);
             case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };
@@ -449,6 +351,12 @@ sealed interface ReadRequest {
 
     private static StreamLookup lookup(StreamProperty property, MessageReader in) {
         return new StreamLookup(property, part(in), in.streamId(), in.partitionKey());
+    }
+
+    private static TimedScan timedScan(MessageReader in) {
+        PartitionScan scan =
+                new PartitionScan(in.smallNumber(), range(in, SCAN_BATCH), in.number());
+        return new TimedScan(scan, in.number());
     }
 
     private static PartitionBound part(MessageReader in) {
@@ -463,21 +371,12 @@ sealed interface ReadRequest {
     private static EventSelection selection(MessageReader in, int code) {
         long fromMillis = in.number();
         long toMillis = in.number();
-        int count = in.count();
-        List<byte[]> names = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            names.add(in.bytes());
-        }
+        List<byte[]> names = in.list(in::bytes);
         boolean hasText = code == SEARCH_STREAM || code == SEARCH_PARTITION;
         return new EventSelection(fromMillis, toMillis, names, hasText ? in.text() : "");
     }
 
     private static List<PartitionBound> parts(MessageReader in) {
-        int count = in.count();
-        List<PartitionBound> parts = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            parts.add(part(in));
-        }
-        return parts;
+        return in.list(() -> part(in));
     }
 }

@@ -1,6 +1,6 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
+import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import java.nio.ByteBuffer;
@@ -12,7 +12,7 @@ sealed interface ReadResponse {
     int UNAVAILABLE = 2;
     int TOO_LARGE = 3;
 
-    /** Responses up to this length need no reservation in the {@link LargeResponseBudget}. */
+    /** Responses up to this length need no reservation in the {@link ResponseMemoryLimiter}. */
     int SMALL_BYTES = 512 << 10;
 
     /** The bytes that follow the events of a {@link Found} response. */

@@ -1,12 +1,10 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.membership.Capability;
-import io.sierra.cluster.membership.Releases;
-import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
+import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
-import io.sierra.cluster.routing.Sender;
+import io.sierra.cluster.routing.PeerMessageSender;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
@@ -28,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends read requests to remote replicas, trying each until one responds. Blocking and thread-safe.
@@ -53,10 +50,9 @@ final class RemoteReadClient implements AutoCloseable {
     /** Sentinel node index: no replica of the partition is known. */
     private static final int NO_NODE = -1;
 
-    private final KnownPartitions known;
-    private final Releases releases;
-    private final Sender sender;
-    private final LargeResponseBudget budget;
+    private final PartitionMetadataCache known;
+    private final PeerMessageSender sender;
+    private final ResponseMemoryLimiter budget;
     private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
     private final Map<Long, InFlightRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<Integer, Semaphore> permitsByNode = new ConcurrentHashMap<>();
@@ -76,8 +72,7 @@ final class RemoteReadClient implements AutoCloseable {
     }
 
     RemoteReadClient(
-            KnownPartitions known, Releases releases, Sender sender, LargeResponseBudget budget) {
-        this.releases = releases;
+            PartitionMetadataCache known, PeerMessageSender sender, ResponseMemoryLimiter budget) {
         this.known = known;
         this.sender = sender;
         this.budget = budget;
@@ -91,7 +86,6 @@ final class RemoteReadClient implements AutoCloseable {
      * Sends a request for one partition, trying each replica at least once before timing out.
      *
      * @throws PartitionUnreachableException if no replica responds
-     * @throws OlderReleaseException if no replica supports the request
      */
     ReadResponse.Found ask(ReadRequest request, Duration timeout) throws IOException {
         return search(request.parts(), _ -> request, timeout);
@@ -125,10 +119,8 @@ final class RemoteReadClient implements AutoCloseable {
         for (int attempt = 0; !left.isEmpty(); attempt++) {
             List<ReadRequest.PartitionBound> unanswered = new ArrayList<>();
             int round = attempt;
-            Capability needed = search.about(left).needs();
             Map<Integer, ReadRequest> requests = new HashMap<>();
-            byNode(left, needed, attempt)
-                    .forEach((node, held) -> requests.put(node, search.about(held)));
+            byNode(left, attempt).forEach((node, held) -> requests.put(node, search.about(held)));
             long waitNanos = waitNanos(left.getFirst().partitionId(), start + timeout.toNanos());
             for (Map.Entry<Integer, ReadResponse> asked :
                     askConcurrently(requests, ReadResponse.SMALL_BYTES, waitNanos).entrySet()) {
@@ -222,57 +214,35 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Groups partitions by the node to query, trying leaders first since followers may lag. */
     private Map<Integer, List<ReadRequest.PartitionBound>> byNode(
-            List<ReadRequest.PartitionBound> parts, @Nullable Capability needed, int attempt)
-            throws OlderReleaseException {
+            List<ReadRequest.PartitionBound> parts, int attempt) {
         Map<Integer, List<ReadRequest.PartitionBound>> byNode = new HashMap<>();
         for (ReadRequest.PartitionBound part : parts) {
-            byNode.computeIfAbsent(
-                            holderOf(part.partitionId(), needed, attempt), _ -> new ArrayList<>())
+            byNode.computeIfAbsent(holderOf(part.partitionId(), attempt), _ -> new ArrayList<>())
                     .add(part);
         }
         return byNode;
     }
 
-    /** Returns the preferred replica that is up and has a capability, if there is one. */
-    OptionalInt holderWith(Capability needed, int partitionId) {
+    /** Returns the preferred replica that is up, if there is one. */
+    OptionalInt liveHolderOf(int partitionId) {
         long now = System.nanoTime();
         return known.holdersOf(partitionId).stream()
-                .filter(node -> !known.isGone(node) && refusalOf(needed, node) == null)
+                .filter(node -> !known.isGone(node))
                 .sorted(Comparator.comparing(node -> isPenalized(node, now)))
                 .mapToInt(Integer::intValue)
                 .findFirst();
     }
 
-    private int holderOf(int partitionId, @Nullable Capability needed, int attempt)
-            throws OlderReleaseException {
-        List<Integer> all = known.holdersOf(partitionId);
-        if (all.isEmpty()) {
+    private int holderOf(int partitionId, int attempt) {
+        List<Integer> holders = known.holdersOf(partitionId);
+        if (holders.isEmpty()) {
             return NO_NODE;
-        }
-        List<Integer> holders =
-                all.stream().filter(node -> refusalOf(needed, node) == null).toList();
-        if (holders.stream().allMatch(known::isGone)) {
-            for (int node : all) {
-                require(needed, node);
-            }
-            holders = all;
         }
         long now = System.nanoTime();
         List<Integer> inOrder = new ArrayList<>();
         holders.stream().filter(node -> !isPenalized(node, now)).forEach(inOrder::add);
         holders.stream().filter(node -> isPenalized(node, now)).forEach(inOrder::add);
         return inOrder.get(attempt % inOrder.size());
-    }
-
-    private @Nullable String refusalOf(@Nullable Capability needed, int node) {
-        return needed == null ? null : releases.refusalOf(needed, node);
-    }
-
-    private void require(@Nullable Capability needed, int node) throws OlderReleaseException {
-        String refusal = refusalOf(needed, node);
-        if (refusal != null) {
-            throw new OlderReleaseException(refusal);
-        }
     }
 
     private boolean isPenalized(int node, long nowNanos) {
@@ -326,7 +296,7 @@ final class RemoteReadClient implements AutoCloseable {
         return new InterruptedIOException("interrupted while reading from another node");
     }
 
-    /** Sends one request to one node; throws {@link OlderReleaseException} if it is unsupported. */
+    /** Sends one request to one node. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
         return Objects.requireNonNull(askConcurrently(Map.of(node, request)).get(node));
     }
@@ -353,7 +323,6 @@ final class RemoteReadClient implements AutoCloseable {
         List<InFlightRequest> sent = new ArrayList<>();
         try {
             for (Map.Entry<Integer, ReadRequest> request : requests.entrySet()) {
-                require(request.getValue().needs(), request.getKey());
                 sent.add(
                         new InFlightRequest(
                                 request.getKey(),
@@ -420,14 +389,10 @@ final class RemoteReadClient implements AutoCloseable {
     }
 
     /** Handles a response whose type byte has already been read. */
-    void onResponse(int node, MessageReader in, int lengthBytes) {
+    void onResponse(int node, MessageReader in) {
         InFlightRequest asked = inFlight.get(in.int64());
         if (asked != null && asked.node == node) {
-            // An older release ignores the limit, so its response is dropped and requested again.
-            asked.answer.complete(
-                    lengthBytes > asked.allowedBytes
-                            ? new ReadResponse.TooLarge(lengthBytes)
-                            : ReadResponse.read(in));
+            asked.answer.complete(ReadResponse.read(in));
         }
     }
 

@@ -1,24 +1,23 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.remote.RemotePartitions.ErasuresHere;
-import io.sierra.cluster.remote.RemotePartitions.ShowHere;
+import io.sierra.cluster.remote.RemoteReadManager.ErasuresHere;
+import io.sierra.cluster.remote.RemoteReadManager.ShowHere;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
-import io.sierra.cluster.routing.Sender;
+import io.sierra.cluster.routing.PeerMessageSender;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionFailedException;
-import io.sierra.storage.read.SharedThreads;
-import io.sierra.storage.read.internal.PausingVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.ReaderPoolGuard;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.StreamListNotReadyException;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +30,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +58,7 @@ final class RemoteReadService implements AutoCloseable {
 
     private final EventReader store;
     private final IntFunction<@Nullable Failure> failures;
-    private final Sender sender;
+    private final PeerMessageSender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
 
@@ -68,7 +66,7 @@ final class RemoteReadService implements AutoCloseable {
     private final Semaphore largeResponses = new Semaphore(1);
 
     private final ExecutorService archiveThreads =
-            SharedThreads.newArchiveThreads(
+            ReaderPoolGuard.newArchiveThreads(
                     Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
                     MAX_WAITING);
 
@@ -76,22 +74,23 @@ final class RemoteReadService implements AutoCloseable {
     private final ExecutorService blockingThreads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** Reports erasure progress. All handlers are set before the transport starts its threads. */
-    private ErasuresHere erasures;
+    private ErasuresHere erasures =
+            (_, _) -> {
+                throw new IllegalStateException("no handler reports the progress of erasures");
+            };
 
     private ShowHere show = (_, _) -> {};
-    private RemotePartitions.AgesHere ages = (_, _) -> 0;
+    private RemoteReadManager.AgesHere ages = (_, _) -> 0;
     private LongSupplier clockJump = () -> 0;
 
     /** Creates the service; {@code failures} returns why a partition is unavailable, or null. */
     RemoteReadService(
             EventReader store,
             IntFunction<@Nullable Failure> failures,
-            Function<@Nullable StreamId, EraseStatus> erasures,
             int partitionCount,
-            Sender sender) {
+            PeerMessageSender sender) {
         this.store = store;
         this.failures = failures;
-        this.erasures = (_, streamId) -> erasures.apply(streamId);
         this.partitionCount = partitionCount;
         this.sender = sender;
         this.threads =
@@ -109,7 +108,7 @@ final class RemoteReadService implements AutoCloseable {
         erasures = newErasures;
     }
 
-    void answerAgesBy(RemotePartitions.AgesHere newAges) {
+    void answerAgesBy(RemoteReadManager.AgesHere newAges) {
         ages = newAges;
     }
 
@@ -149,7 +148,7 @@ final class RemoteReadService implements AutoCloseable {
             answerLater(node, number, request);
             return;
         }
-        SharedThreads.run(() -> answer(node, number, request, allowedBytes));
+        ReaderPoolGuard.run(() -> answer(node, number, request, allowedBytes));
     }
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
@@ -157,7 +156,7 @@ final class RemoteReadService implements AutoCloseable {
         try (EventPageWriter page =
                 new EventPageWriter(found, allowedBytes, request.query(), largeResponses)) {
             send(node, buildResponse(request, number, found, page));
-        } catch (SharedThreads.InArchiveException _) {
+        } catch (ReaderPoolGuard.InArchiveException _) {
             answerFromArchive(node, number, request, allowedBytes);
         } catch (IOException e) {
             LOG.warn("a read request from node {} failed: {}", node, e.toString());
@@ -258,25 +257,6 @@ final class RemoteReadService implements AutoCloseable {
     private long executeRead(ReadRequest request, MessageWriter out, EventVisitor page)
             throws IOException {
         return switch (request) {
-            case ReadRequest.OldScanStream scan ->
-                    asNumber(
-                            store.scanStream(
-                                    scan.streamId(),
-                                    scan.key(),
-                                    scan.first(),
-                                    scan.last(),
-                                    scan.count(),
-                                    scan.part().end(),
-                                    page));
-            case ReadRequest.OldScanPartition scan ->
-                    asNumber(
-                            store.scanPartition(
-                                    scan.part().partitionId(),
-                                    scan.first(),
-                                    scan.last(),
-                                    scan.count(),
-                                    scan.part().end(),
-                                    page));
             case ReadRequest.StreamEvents asked ->
                     store.scanStream(
                             asked.streamId(),
@@ -291,7 +271,7 @@ final class RemoteReadService implements AutoCloseable {
                             asked.range(),
                             asked.count(),
                             asked.part().end(),
-                            new PausingVisitor(page, new SkipBudget()));
+                            new SkipLimitedEventVisitor(page, new ScanSkipBudget()));
             case ReadRequest.ScanBatch batch -> {
                 new ScanBatchReader(
                                 store,
@@ -347,8 +327,8 @@ final class RemoteReadService implements AutoCloseable {
                     store.get(
                             find.id(),
                             event -> {
-                                // An offline replica may have missed an erasure.
-                                isFound[0] = failures.apply(event.partitionId()) == null;
+                                // Any other replica may lag, and so have missed an erasure.
+                                isFound[0] = includes(find, event.partitionId());
                                 return isFound[0] && page.onEvent(event);
                             });
         } catch (PartitionFailedException e) {
@@ -372,10 +352,13 @@ final class RemoteReadService implements AutoCloseable {
      */
     private static void throwIfRequested(PartitionFailedException failure, ReadRequest request)
             throws PartitionFailedException {
-        if (request.parts().stream()
-                .anyMatch(part -> part.partitionId() == failure.partitionId())) {
+        if (includes(request, failure.partitionId())) {
             throw failure;
         }
+    }
+
+    private static boolean includes(ReadRequest request, int partitionId) {
+        return request.parts().stream().anyMatch(part -> part.partitionId() == partitionId);
     }
 
     private long lookUp(ReadRequest.StreamLookup lookup, MessageWriter out) throws IOException {
@@ -383,7 +366,7 @@ final class RemoteReadService implements AutoCloseable {
         long end = lookup.part().end();
         return switch (lookup.property()) {
             case LAST_VERSION -> store.streamVersion(streamId, lookup.key(), end);
-            case GENERATION_START -> store.lifeStart(streamId, lookup.key(), end);
+            case GENERATION_START -> store.generationStart(streamId, lookup.key(), end);
             case TRIM_HISTORY -> {
                 TrimTombstoneMetadata history = store.trimHistory(streamId, lookup.key(), end);
                 out.int64(history.previousNumber());
@@ -405,7 +388,7 @@ final class RemoteReadService implements AutoCloseable {
             StreamPageCodec.write(
                     store.listStreams(list.range(), count, endsOf(list.parts())), out);
             return 0;
-        } catch (ListIncompleteException e) {
+        } catch (StreamListNotReadyException e) {
             return -Math.max(1, e.segmentsLeft());
         }
     }
@@ -420,7 +403,7 @@ final class RemoteReadService implements AutoCloseable {
         try {
             EventCountsCodec.write(store.countEvents(prefix, by, endsOf(parts)), out);
             return 0;
-        } catch (ListIncompleteException e) {
+        } catch (StreamListNotReadyException e) {
             return -Math.max(1, e.segmentsLeft());
         }
     }

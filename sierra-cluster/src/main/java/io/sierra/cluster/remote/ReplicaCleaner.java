@@ -1,13 +1,12 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.membership.Placement;
-import io.sierra.cluster.partition.LogPoint;
-import io.sierra.cluster.replica.Replicas;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.EventStore;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.membership.ReplicaPlacement;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,35 +17,35 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a node deletes the logs of partitions that have moved away (rule M7). Buckets are
- * cleaned one at a time, because each needs temporary disk space. Confined to one thread.
+ * Decides when a node deletes its leftover logs of partitions that have moved to other nodes (rule
+ * M7). Storage buckets (groups of partitions that share files) are cleaned one at a time, because
+ * each needs temporary disk space. Confined to one thread.
  */
-@Internal
 public final class ReplicaCleaner {
-    /** The first protocol version whose nodes honor the floor of a deleted log. */
-    public static final int FIRST_PROTOCOL = 8;
 
     /** Multiplies the delay while more partitions are due to leave, and after a failed attempt. */
     private static final int LONG_DELAY_FACTOR = 60;
 
-    private final EventStore store;
+    private final StoreEngine store;
     private final Device device;
-    private final KnownPartitions known;
-    private final Replicas replicas;
+    private final PartitionMetadataCache known;
+    private final ReplicaManager replicas;
     private final long delayNanos;
     private final Map<Integer, Candidates> byBucket = new HashMap<>();
 
-    /** The {@link KnownPartitions#version} at which nothing was left to delete; otherwise -1. */
+    /**
+     * The {@link PartitionMetadataCache#version} at which nothing was left to delete; otherwise -1.
+     */
     private long cleanVersion = -1;
 
     private record Candidates(Set<Integer> partitionIds, long sinceNanos, int attempts) {}
 
     /** Creates a cleaner that acts once a bucket's moves have been complete for {@code delay}. */
     public ReplicaCleaner(
-            EventStore store,
+            StoreEngine store,
             Device device,
-            KnownPartitions known,
-            Replicas replicas,
+            PartitionMetadataCache known,
+            ReplicaManager replicas,
             Duration delay) {
         this.store = store;
         this.device = device;
@@ -56,8 +55,8 @@ public final class ReplicaCleaner {
         replicas.setFloors(Map.copyOf(known.removed().floors()));
     }
 
-    /** Starts a removal if one is due. Call after {@link KnownPartitions#review}. */
-    public void review(long nowNanos, Identity self, @Nullable Placement placement) {
+    /** Starts a removal if one is due. Call after {@link PartitionMetadataCache#review}. */
+    public void review(long nowNanos, NodeIdentity self, @Nullable ReplicaPlacement placement) {
         long version = known.version();
         // A node that is leaving the cluster keeps its data, which the operator deletes.
         if (placement == null
@@ -71,7 +70,7 @@ public final class ReplicaCleaner {
         boolean isBusy = store.buckets().stream().anyMatch(bucket -> bucket.removal() != null);
         for (Bucket bucket : store.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                Map<Integer, LogPoint> due = dueIn(open, nowNanos, self.nodeIndex(), placement);
+                Map<Integer, TermIndex> due = dueIn(open, nowNanos, self.nodeIndex(), placement);
                 if (!isBusy
                         && !due.isEmpty()
                         && known.removed().save(device, self.clusterId(), due)) {
@@ -87,14 +86,14 @@ public final class ReplicaCleaner {
     }
 
     /** Returns the floors of the logs to delete now, by partition id. */
-    private Map<Integer, LogPoint> dueIn(
-            BucketStore bucket, long nowNanos, int node, Placement placement) {
-        Map<Integer, LogPoint> moved = new TreeMap<>();
+    private Map<Integer, TermIndex> dueIn(
+            BucketStore bucket, long nowNanos, int node, ReplicaPlacement placement) {
+        Map<Integer, TermIndex> moved = new TreeMap<>();
         boolean isMoving = false;
         for (int id : store.partitioning().partitionsOf(bucket.bucketId())) {
             if (bucket.hasEvents(id) && !placement.replicasOf(id).contains(node)) {
                 cleanVersion = -1;
-                LogPoint floor = known.movedTo(id, placement.replicasOf(id));
+                TermIndex floor = known.movedTo(id, placement.replicasOf(id));
                 // A deposed leader may report less than an earlier deletion relied on.
                 if (floor == null
                         || floor.compareTo(known.removed().floors().getOrDefault(id, floor)) < 0) {

@@ -1,10 +1,13 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
+import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.storage.read.StoredBytes;
 import java.nio.ByteBuffer;
 
-/** A value within a large response, which keeps the response's memory reserved until closed. */
+/**
+ * A range of bytes, such as an event's payload, within a large read response from another node. It
+ * keeps the response's memory reserved until it is closed.
+ */
 final class ResponseSlice implements StoredBytes {
     private final ByteBuffer bytes;
     private final Reservation reservation;

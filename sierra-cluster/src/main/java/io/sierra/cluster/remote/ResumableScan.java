@@ -2,16 +2,19 @@ package io.sierra.cluster.remote;
 
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Records what a local scan has delivered, so that another replica can continue the scan. */
-final class ResumableScan implements SelectiveVisitor {
+/**
+ * Tracks how far a scan of the local store has delivered its events, so that another replica can
+ * continue the scan if it fails.
+ */
+final class ResumableScan implements FilteringEventVisitor {
     private final ScanRange range;
     private final EventVisitor visitor;
     private final ToLongFunction<EventView> position;
@@ -35,18 +38,18 @@ final class ResumableScan implements SelectiveVisitor {
 
     @Override
     public IndexQuery query() {
-        return SelectiveVisitor.queryOf(visitor);
+        return FilteringEventVisitor.queryOf(visitor);
     }
 
     @Override
-    public @Nullable SkipBudget skipBudget() {
-        return SelectiveVisitor.skipBudgetOf(visitor);
+    public @Nullable ScanSkipBudget skipBudget() {
+        return FilteringEventVisitor.skipBudgetOf(visitor);
     }
 
     @Override
     public boolean onSkipped(long first, long end) {
         next = end;
-        boolean wantsMore = ((SelectiveVisitor) visitor).onSkipped(first, end);
+        boolean wantsMore = ((FilteringEventVisitor) visitor).onSkipped(first, end);
         remaining = wantsMore ? remaining : 0;
         return wantsMore;
     }

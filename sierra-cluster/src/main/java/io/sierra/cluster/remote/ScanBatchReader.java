@@ -3,11 +3,11 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.SharedThreads;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.PartitionScan;
+import io.sierra.storage.read.ReaderPoolGuard;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Serves one {@link ReadRequest.ScanBatch}, always continuing the scan that is furthest behind in
- * time. The response is a series of chunks: a partition id, the sequence at which to continue, the
- * time of the last event, and an {@link EventPage}. A chunk that does not advance means that the
- * partition needs a request of its own.
+ * Serves another node's request to scan many partitions at once ({@link ReadRequest.ScanBatch}),
+ * always continuing the scan that is furthest behind in time. The response is a series of chunks: a
+ * partition id, the sequence at which to continue, the time of the last event, and an {@link
+ * EventPage}. A chunk that does not advance means that the partition needs a request of its own.
  */
-final class ScanBatchReader implements SelectiveVisitor {
+final class ScanBatchReader implements FilteringEventVisitor {
     /** A larger event is worth a request of its own. */
     private static final int MAX_EVENT_BYTES = 32 << 10;
 
@@ -31,7 +31,7 @@ final class ScanBatchReader implements SelectiveVisitor {
     private final EventReader store;
     private final ReadRequest.ScanBatch batch;
     private final Predicate<PartitionScan> isAvailable;
-    private final SkipBudget skips = new SkipBudget();
+    private final ScanSkipBudget skips = new ScanSkipBudget();
     private MessageWriter chunk = new MessageWriter(0);
     private long eventsLeft;
     private long lastNanos;
@@ -62,7 +62,7 @@ final class ScanBatchReader implements SelectiveVisitor {
             long next = read(scan, lastNanos == 0 ? 1 : step);
             lastNanos = Math.max(1, lastNanos);
             out.number(scan.partitionId()).number(next).number(lastNanos).bytes(chunk.toBytes());
-            boolean hasPaused = skips.isSpent() && SkipBudget.hasPaused(afterLastEvent, next);
+            boolean hasPaused = skips.isSpent() && ScanSkipBudget.hasPaused(afterLastEvent, next);
             if (next > scan.range().first() && !hasPaused) {
                 queue.add(new ReadRequest.TimedScan(scan.from(next), lastNanos));
             }
@@ -83,7 +83,7 @@ final class ScanBatchReader implements SelectiveVisitor {
                     return hasRefused ? endAtLastEvent() : next;
                 }
             }
-        } catch (SharedThreads.InArchiveException e) {
+        } catch (ReaderPoolGuard.InArchiveException e) {
             throw e;
         } catch (IOException _) {
             // The partition's own request reports the error, or goes to another replica.
@@ -109,7 +109,7 @@ final class ScanBatchReader implements SelectiveVisitor {
     }
 
     @Override
-    public SkipBudget skipBudget() {
+    public ScanSkipBudget skipBudget() {
         return skips;
     }
 

@@ -4,15 +4,18 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.ListedStream;
-import io.sierra.storage.read.StreamPage;
-import java.util.ArrayList;
+import io.sierra.storage.read.StreamListPage;
 import java.util.List;
 import java.util.Optional;
 
+/**
+ * Encodes and decodes one page of a stream listing ({@link StreamListPage}) in messages between
+ * nodes.
+ */
 final class StreamPageCodec {
     private StreamPageCodec() {}
 
-    static void write(StreamPage page, MessageWriter out) {
+    static void write(StreamListPage page, MessageWriter out) {
         out.number(page.streams().size());
         for (ListedStream stream : page.streams()) {
             out.streamId(stream.streamId()).partitionKey(stream.partitionKey());
@@ -22,29 +25,25 @@ final class StreamPageCodec {
         page.goesOnAfter().ifPresent(out::streamId);
         if (page.streams().stream()
                 .anyMatch(stream -> stream.events() != stream.lastVersion() + 1)) {
-            page.streams()
-                    .forEach(stream -> out.number(stream.events())); // older releases ignore this
+            page.streams().forEach(stream -> out.number(stream.events()));
         }
     }
 
-    static StreamPage read(MessageReader in) {
-        int count = in.count();
-        List<ListedStream> streams = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            streams.add(
-                    new ListedStream(
-                            in.streamId(),
-                            in.partitionKey(),
-                            in.smallNumber(),
-                            in.number(),
-                            in.int64()));
-        }
+    static StreamListPage read(MessageReader in) {
+        List<ListedStream> streams =
+                in.list(() ->
+                        new ListedStream(
+                                in.streamId(),
+                                in.partitionKey(),
+                                in.smallNumber(),
+                                in.number(),
+                                in.int64()));
         Optional<StreamId> goesOnAfter =
                 in.code() == 0 ? Optional.empty() : Optional.of(in.streamId());
         if (in.hasMore()) {
             streams.replaceAll(stream -> withEvents(stream, in.number()));
         }
-        return new StreamPage(streams, goesOnAfter);
+        return new StreamListPage(streams, goesOnAfter);
     }
 
     private static ListedStream withEvents(ListedStream stream, long events) {

@@ -1,4 +1,9 @@
-/** Reads of partitions without a local replica. Start with {@link RemotePartitions}. */
+/**
+ * Lets any node read any partition. If the local replica is absent, behind or corrupt, the read
+ * goes to another node. The package has both sides of these requests, and the metadata broadcasts
+ * from which a node learns each partition's leader and committed end. Start with {@link
+ * RemoteReadManager}, then {@code ClusterReader}.
+ */
 @NullMarked
 package io.sierra.cluster.remote;
 

@@ -1,12 +1,12 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.storage.concurrent.Published;
 
 /**
- * Stretches the replication timeouts of one bucket thread while messages are slow. With fixed
- * timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the overload. Confined
- * to that thread, except for {@link #isOverloaded}.
+ * Lengthens the replication timeouts of the replicas on one writer thread while messages are slow.
+ * With fixed timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the
+ * overload. Confined to that thread, except for {@link #isOverloaded}.
  */
 final class AdaptiveTimeouts {
     private static final long PERIOD_MILLIS = 500;
@@ -15,7 +15,7 @@ final class AdaptiveTimeouts {
     /** Limits the effect of a single pause. */
     private static final int MAX_STEP = 4;
 
-    private final Times base;
+    private final ReplicationTimeouts base;
     @Published private volatile int factor = 1;
     private boolean isClusterOverloaded;
     private long periodStart;
@@ -26,7 +26,7 @@ final class AdaptiveTimeouts {
     private long totalMillis;
     private int samples;
 
-    AdaptiveTimeouts(Times base, long nowMillis) {
+    AdaptiveTimeouts(ReplicationTimeouts base, long nowMillis) {
         this.base = base;
         this.periodStart = nowMillis;
     }
@@ -78,17 +78,17 @@ final class AdaptiveTimeouts {
         isClusterOverloaded = overloaded;
     }
 
-    Times times() {
+    ReplicationTimeouts times() {
         if (isClusterOverloaded) { // all followers know, so even the heartbeats can be rare
             long roundTrip = base.roundTrip() * MAX_FACTOR;
-            return new Times(
+            return new ReplicationTimeouts(
                     roundTrip,
                     2 * roundTrip,
                     base.election() * MAX_FACTOR,
                     roundTrip,
                     base.handOverWait());
         }
-        return new Times(
+        return new ReplicationTimeouts(
                 Math.min(base.heartbeat() * factor, base.idleHeartbeat()),
                 base.idleHeartbeat(),
                 base.election() * factor,

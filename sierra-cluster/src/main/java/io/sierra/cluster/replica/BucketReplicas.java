@@ -1,18 +1,18 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.storage.agent.AnsweredSinks;
+import io.sierra.storage.agent.AppendResultDispatcher;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketReopening;
+import io.sierra.storage.bucket.BucketReopener;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.HistoryReader;
 import io.sierra.storage.bucket.PartitionRemoval;
+import io.sierra.storage.bucket.ReplicaCatchUpReader;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.internal.HeapPlan.Share;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,8 +26,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of one bucket. They share the bucket's files, so their changes are written, synced
- * and published together, in batches.
+ * This node's replicas of the partitions in one storage bucket (a group of partitions that share
+ * files). Because they share files, their changes are written, synced and made visible together, in
+ * batches.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class BucketReplicas {
@@ -45,11 +46,11 @@ final class BucketReplicas {
     private final Bucket bucket;
     private final Partitioning partitioning;
     private final ReplicaFactory factory;
-    private final AgentClock clock;
+    private final EventLoopClock clock;
     private final TimeSlice slice;
-    private final AnsweredSinks sinks;
+    private final AppendResultDispatcher sinks;
     private final Runnable beforeSync;
-    private final PartitionTable table;
+    private final ReplicaStateTable table;
     private final IntConsumer onBatch;
 
     /** Ordered by partition id. */
@@ -58,7 +59,7 @@ final class BucketReplicas {
     /** Replicas that received input in this iteration. */
     private final List<LocalReplica> dirty = new ArrayList<>();
 
-    private final HeldAppendQueue heldAppends = new HeldAppendQueue();
+    private final DeferredAppendScheduler heldAppends = new DeferredAppendScheduler();
 
     /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
     private long[] dueAt = {};
@@ -78,14 +79,14 @@ final class BucketReplicas {
     private long nextReopeningAt = Long.MIN_VALUE;
 
     /** The partitions of the bucket's last removal, with their floors. */
-    private Map<Integer, LogPoint> removing = Map.of();
+    private Map<Integer, TermIndex> removing = Map.of();
 
     BucketReplicas(
             Bucket bucket,
             Partitioning partitioning,
             ReplicaFactory factory,
-            AgentClock clock,
-            AnsweredSinks sinks,
+            EventLoopClock clock,
+            AppendResultDispatcher sinks,
             Runnable beforeSync) {
         this.bucket = bucket;
         this.partitioning = partitioning;
@@ -147,7 +148,7 @@ final class BucketReplicas {
         }
     }
 
-    private HistoryReader history() {
+    private ReplicaCatchUpReader history() {
         return bucket.store().replicatedLogs().history();
     }
 
@@ -178,7 +179,7 @@ final class BucketReplicas {
     }
 
     /** Starts to delete the logs that do not extend beyond their floors (rule M7). */
-    void removeLogs(Map<Integer, LogPoint> floors) {
+    void removeLogs(Map<Integer, TermIndex> floors) {
         if (isOpen() && bucket.removal() == null) {
             removing = new HashMap<>(floors);
             removing.entrySet()
@@ -207,7 +208,7 @@ final class BucketReplicas {
 
     /** Reopens the bucket after healing, once other nodes lead its partitions. */
     private void advanceReopening() {
-        BucketReopening reopening = bucket.reopening();
+        BucketReopener reopening = bucket.reopening();
         if (reopening == null || !isOpen() || clock.time() < nextReopeningAt) {
             return;
         }
@@ -286,7 +287,7 @@ final class BucketReplicas {
         }
     }
 
-    void onMessage(LocalReplica replica, Member from, Message message) {
+    void onMessage(LocalReplica replica, Member from, ReplicationMessage message) {
         replica.onMessage(clock.time(), from, message);
         replica.isActive = true;
         if (!replica.isQuiet()) {

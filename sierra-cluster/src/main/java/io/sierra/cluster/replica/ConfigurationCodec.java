@@ -1,22 +1,20 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.Member;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Encodes the body of a CONFIG log entry. This is an on-disk format and must never change. */
-@Internal
 public final class ConfigurationCodec {
-    private static final Configuration EMPTY = new Configuration(List.of(), 0);
+    private static final VoterConfiguration EMPTY = new VoterConfiguration(List.of(), 0);
     private static final int MEMBER_LENGTH = Integer.BYTES + Long.BYTES;
 
     private ConfigurationCodec() {}
 
-    static byte[] encode(Configuration configuration) {
+    static byte[] encode(VoterConfiguration configuration) {
         List<Member> voters = configuration.voters();
         ByteBuffer bytes =
                 ByteBuffer.allocate(2 * Integer.BYTES + voters.size() * MEMBER_LENGTH)
@@ -28,7 +26,7 @@ public final class ConfigurationCodec {
     }
 
     /** Decodes a configuration; an empty buffer yields one without voters. */
-    public static Configuration decode(ByteBuffer bytes) {
+    public static VoterConfiguration decode(ByteBuffer bytes) {
         if (!bytes.hasRemaining()) {
             return EMPTY;
         }
@@ -40,6 +38,6 @@ public final class ConfigurationCodec {
             int node = source.getInt();
             voters.add(new Member(node, source.getLong()));
         }
-        return new Configuration(voters, serveFrom);
+        return new VoterConfiguration(voters, serveFrom);
     }
 }

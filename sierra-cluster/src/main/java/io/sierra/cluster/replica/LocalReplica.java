@@ -1,15 +1,15 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.cluster.internal.RoutedAppend;
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.ForcedVoters;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.cluster.partition.ReplicaActions;
-import io.sierra.cluster.partition.internal.ForcedVoters;
-import io.sierra.cluster.partition.internal.LogReport;
+import io.sierra.cluster.partition.ReplicaLogSummary;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
+import io.sierra.cluster.routing.RoutedAppend;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
@@ -39,6 +39,7 @@ final class LocalReplica implements ReplicaActions {
     private final Member self;
     private BucketStore store;
     private final StoreBackedLog log;
+    private final ReplicaStateTable table;
     private final MessageBatcher messages;
     private final AppendResultHandler answers;
     private final AdaptiveTimeouts timeouts;
@@ -95,6 +96,7 @@ final class LocalReplica implements ReplicaActions {
     private Map<Integer, Long> fullNodes = Map.of();
 
     private boolean hasAppended;
+    private boolean isFenced;
     private boolean hasFailed;
     private long failedAt;
     private @Nullable Member lastLeader;
@@ -129,6 +131,7 @@ final class LocalReplica implements ReplicaActions {
         this.self = context.self();
         this.store = store;
         this.log = new StoreBackedLog(partitionId, store, context.limits().recentBytes());
+        this.table = context.table();
         this.messages = messages;
         this.answers = answers;
         this.timeouts = timeouts;
@@ -155,8 +158,8 @@ final class LocalReplica implements ReplicaActions {
         return log;
     }
 
-    PartitionView view() {
-        return new PartitionView(
+    ReplicaStateSnapshot view() {
+        return new ReplicaStateSnapshot(
                 protocol.heardLeader(),
                 protocol.term(),
                 log.configurationIndex(),
@@ -185,7 +188,7 @@ final class LocalReplica implements ReplicaActions {
     }
 
     /** Returns true if this replica leads, and its configuration differs from that of a view. */
-    boolean hasReconfiguredSince(PartitionView view) {
+    boolean hasReconfiguredSince(ReplicaStateSnapshot view) {
         return log.configurationIndex() != view.configurationIndex() && self.equals(lastLeader);
     }
 
@@ -200,18 +203,18 @@ final class LocalReplica implements ReplicaActions {
                 && log.end().equals(protocol.electionEnd())) {
             var _ =
                     log.writeConfiguration(
-                            log.end().term(), new Configuration(List.of(self), serveFrom));
+                            log.end().term(), new VoterConfiguration(List.of(self), serveFrom));
         }
     }
 
     /** Describes the log for a recovery; empty if the replica cannot take part. */
-    Optional<LogReport> report() {
+    Optional<ReplicaLogSummary> report() {
         if (log.failure() != null || protocol.divergedFrom() > 0) {
             return Optional.empty();
         }
         var uncommitted = store.replicatedLogs().unconfirmed(partitionId);
         return Optional.of(
-                new LogReport(
+                new ReplicaLogSummary(
                         self,
                         log.end(),
                         Math.max(protocol.term(), protocol.electionEnd().term()),
@@ -230,20 +233,21 @@ final class LocalReplica implements ReplicaActions {
     }
 
     void setFenced(long time, boolean fenced) {
+        isFenced = fenced;
         protocol.setFenced(time, fenced);
     }
 
-    void onMessage(long time, Member from, Message message) {
-        isDisposable &= !(message instanceof Message.Append);
+    void onMessage(long time, Member from, ReplicationMessage message) {
+        isDisposable &= !(message instanceof ReplicationMessage.Append);
         protocol.onMessage(time, from, message);
     }
 
-    void setFloor(LogPoint floor) {
+    void setFloor(TermIndex floor) {
         protocol.setFloor(floor);
     }
 
     /** Marks the log for deletion, unless it goes beyond the floor (rule M7). */
-    boolean dispose(LogPoint floor) {
+    boolean dispose(TermIndex floor) {
         isDisposable = !protocol.isLeading() && log.end().compareTo(floor) <= 0;
         return isDisposable;
     }
@@ -251,7 +255,7 @@ final class LocalReplica implements ReplicaActions {
     /**
      * Returns true if the log is still as it was at {@link #dispose}, which had the given floor.
      */
-    boolean isDisposable(LogPoint floor) {
+    boolean isDisposable(TermIndex floor) {
         return isDisposable && dispose(floor);
     }
 
@@ -261,6 +265,7 @@ final class LocalReplica implements ReplicaActions {
         log.onReopened(reopened);
         reopenedAt = protocol.isLeading() ? log.end().index() : 0;
         cachedTerm = 0;
+        publishTerm();
     }
 
     /** Returns true if this replica leads, and its store can validate appends. */
@@ -303,6 +308,7 @@ final class LocalReplica implements ReplicaActions {
         hasFailed = true;
         failedAt = time;
         protocol.onDiskFailed(time);
+        publishTerm();
     }
 
     /**
@@ -363,10 +369,6 @@ final class LocalReplica implements ReplicaActions {
 
     void onLeftOut(long configurationIndex) {
         protocol.onLeftOut(configurationIndex);
-    }
-
-    void setResting(boolean allowed) {
-        protocol.setResting(allowed);
     }
 
     void allowDormancy(long time, boolean allowed) {
@@ -485,7 +487,7 @@ final class LocalReplica implements ReplicaActions {
             readIndexRequests.addLast(
                     new ReadIndexRequest(protocol.nextRound(), confirmedEnd(), receiver));
         } else {
-            receiver.accept(Replicas.NO_END);
+            receiver.accept(ReplicaManager.NO_END);
         }
     }
 
@@ -509,7 +511,17 @@ final class LocalReplica implements ReplicaActions {
             hasAppended = false;
             protocol.onAppended(time);
         }
+        publishTerm(); // before the messages, which may carry a new configuration
         protocol.flush(time);
+    }
+
+    /** Publishes what this replica reports to read barriers (rule B3). */
+    private void publishTerm() {
+        boolean mayReport = !hasFailed && !isFenced && protocol.divergedFrom() == 0;
+        List<Member> voters = isServing() ? log.configuration().voters() : List.of();
+        table.setTerm(
+                partitionId,
+                mayReport ? new PublishedTerm(self, protocol.term(), voters, store) : null);
     }
 
     /** Sends the replies that have become final. */
@@ -577,7 +589,7 @@ final class LocalReplica implements ReplicaActions {
     // ---- ReplicaActions
 
     @Override
-    public void send(Member to, Message message) {
+    public void send(Member to, ReplicationMessage message) {
         messages.add(
                 to.node(),
                 new MessageCodec.Envelope(
@@ -587,6 +599,8 @@ final class LocalReplica implements ReplicaActions {
     @Override
     public void writePromise(long promised) {
         unwrittenPromise = promised;
+        // Not publishTerm: a leader that learns of a later term promises before it steps down.
+        table.setTerm(partitionId, null);
     }
 
     @Override
@@ -619,7 +633,7 @@ final class LocalReplica implements ReplicaActions {
         held.forEach(request -> answers.complete(request, noLeaderResult()));
         held.clear();
         waitsForArchive = false;
-        readIndexRequests.forEach(request -> request.receiver.accept(Replicas.NO_END));
+        readIndexRequests.forEach(request -> request.receiver.accept(ReplicaManager.NO_END));
         readIndexRequests.clear();
         reopenedAt = 0;
         cachedTerm = 0;

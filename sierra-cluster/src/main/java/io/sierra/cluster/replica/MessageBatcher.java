@@ -18,11 +18,11 @@ final class MessageBatcher {
     /** Capacity above which a buffer is released after sending. */
     private static final int MAX_KEPT_BYTES = 2 * MAX_BATCH_BYTES;
 
-    private final PeerLinks links;
+    private final ReplicationSender links;
 
     private final Map<Integer, ByteBuffer> batchesByNode = new HashMap<>();
 
-    MessageBatcher(PeerLinks links) {
+    MessageBatcher(ReplicationSender links) {
         this.links = links;
     }
 

@@ -1,25 +1,29 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.partition.LogPoint;
-import io.sierra.cluster.partition.Message;
-import io.sierra.cluster.partition.Message.Ack;
-import io.sierra.cluster.partition.Message.Append;
-import io.sierra.cluster.partition.Message.Campaign;
-import io.sierra.cluster.partition.Message.Fetch;
-import io.sierra.cluster.partition.Message.Fetched;
-import io.sierra.cluster.partition.Message.Prepare;
-import io.sierra.cluster.partition.Message.Probe;
-import io.sierra.cluster.partition.Message.ProbeOk;
-import io.sierra.cluster.partition.Message.Promise;
-import io.sierra.cluster.partition.Message.Round;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.ReplicationMessage.Ack;
+import io.sierra.cluster.partition.ReplicationMessage.Append;
+import io.sierra.cluster.partition.ReplicationMessage.Campaign;
+import io.sierra.cluster.partition.ReplicationMessage.Fetch;
+import io.sierra.cluster.partition.ReplicationMessage.Fetched;
+import io.sierra.cluster.partition.ReplicationMessage.Prepare;
+import io.sierra.cluster.partition.ReplicationMessage.Probe;
+import io.sierra.cluster.partition.ReplicationMessage.ProbeOk;
+import io.sierra.cluster.partition.ReplicationMessage.Promise;
+import io.sierra.cluster.partition.ReplicationMessage.Round;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.storage.segment.EncodedEntry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
+/**
+ * Encodes and decodes the messages of the replication protocol, in little-endian order. Each starts
+ * with its type, the partition id, the incarnations of the sender and the receiver, and the term.
+ */
 final class MessageCodec {
     private static final int POINT_LENGTH = 2 * Long.BYTES;
     private static final int ROUND_LENGTH = 2 * Long.BYTES;
@@ -30,7 +34,11 @@ final class MessageCodec {
     private MessageCodec() {}
 
     /** A message with its addressing. The sending node is known from the connection. */
-    record Envelope(int partitionId, long fromIncarnation, long toIncarnation, Message message) {}
+    record Envelope(
+            int partitionId,
+            long fromIncarnation,
+            long toIncarnation,
+            ReplicationMessage message) {}
 
     static ByteBuffer buffer(int capacity) {
         return ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
@@ -43,7 +51,7 @@ final class MessageCodec {
 
     /** Appends a message to a buffer that {@link #buffer} created. */
     static void write(Envelope envelope, ByteBuffer bytes) {
-        Message message = envelope.message;
+        ReplicationMessage message = envelope.message;
         bytes.put(kindOf(message))
                 .putInt(envelope.partitionId)
                 .putLong(envelope.fromIncarnation)
@@ -76,7 +84,7 @@ final class MessageCodec {
         }
     }
 
-    private static byte kindOf(Message message) {
+    private static byte kindOf(ReplicationMessage message) {
         return switch (message) {
             case Probe _ -> MessageKinds.PROBE;
             case ProbeOk _ -> MessageKinds.PROBE_OK;
@@ -90,7 +98,7 @@ final class MessageCodec {
         };
     }
 
-    private static int lengthOf(Message message) {
+    private static int lengthOf(ReplicationMessage message) {
         return switch (message) {
             case Probe _ -> 1;
             case ProbeOk _ -> Long.BYTES + POINT_LENGTH + 1;
@@ -116,7 +124,7 @@ final class MessageCodec {
         bytes.put((byte) (flag ? 1 : 0));
     }
 
-    private static void put(ByteBuffer bytes, LogPoint point) {
+    private static void put(ByteBuffer bytes, TermIndex point) {
         bytes.putLong(point.term()).putLong(point.index());
     }
 
@@ -143,7 +151,7 @@ final class MessageCodec {
                 partitionId, fromIncarnation, toIncarnation, message(kind, bytes.getLong(), bytes));
     }
 
-    private static Message message(byte kind, long term, ByteBuffer bytes) {
+    private static ReplicationMessage message(byte kind, long term, ByteBuffer bytes) {
         return switch (kind) {
             case MessageKinds.PROBE -> new Probe(term, flag(bytes));
             case MessageKinds.PROBE_OK ->
@@ -152,13 +160,13 @@ final class MessageCodec {
             case MessageKinds.PROMISE -> new Promise(term, bytes.getLong(), point(bytes));
             case MessageKinds.FETCH -> new Fetch(term, bytes.getLong());
             case MessageKinds.FETCHED -> {
-                LogPoint previous = point(bytes);
+                TermIndex previous = point(bytes);
                 boolean isLast = flag(bytes);
                 yield new Fetched(term, previous, entries(bytes), isLast);
             }
             case MessageKinds.REPLICATE -> {
                 Round round = round(bytes);
-                LogPoint previous = point(bytes);
+                TermIndex previous = point(bytes);
                 long watermark = bytes.getLong();
                 yield new Append(term, round, previous, entries(bytes), watermark);
             }
@@ -180,8 +188,8 @@ final class MessageCodec {
         return bytes.get() != 0;
     }
 
-    private static LogPoint point(ByteBuffer bytes) {
-        return new LogPoint(bytes.getLong(), bytes.getLong());
+    private static TermIndex point(ByteBuffer bytes) {
+        return new TermIndex(bytes.getLong(), bytes.getLong());
     }
 
     private static Round round(ByteBuffer bytes) {

@@ -1,25 +1,23 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.internal.LegacyAppendAdapter;
-import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.ForcedVoters;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
-import io.sierra.cluster.partition.internal.ForcedVoters;
-import io.sierra.cluster.partition.internal.LogReport;
-import io.sierra.cluster.transport.SendRound;
+import io.sierra.cluster.partition.ReplicaLogSummary;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.agent.AnsweredSinks;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.agent.AppendResultDispatcher;
 import io.sierra.storage.agent.Mailbox;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +32,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop of a bucket thread in a cluster, which runs its {@link BucketReplicas}. Input from
- * clients and other nodes is processed, written and synced in batches (group commit). Each kind of
- * input gets one {@link TimeSlice} per iteration, so that slow requests cannot hold up heartbeats.
+ * The event loop of one writer thread of a cluster node, which runs the partition replicas assigned
+ * to that thread ({@link BucketReplicas}). Input from clients and other nodes is processed, written
+ * and synced in batches (group commit). Each kind of input gets one {@link TimeSlice} per
+ * iteration, so that slow requests cannot hold up heartbeats.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class ReplicaAgent implements Runnable {
@@ -72,12 +71,12 @@ public final class ReplicaAgent implements Runnable {
     /** Counted down when all leadership transfers have completed or timed out. */
     private final CountDownLatch handedOver = new CountDownLatch(1);
 
-    private final AnsweredSinks sinks = new AnsweredSinks();
+    private final AppendResultDispatcher sinks = new AppendResultDispatcher();
     private final List<AppendRequest> group = new ArrayList<>();
-    private final HistoryQueue history = new HistoryQueue();
+    private final CatchUpMessageQueue history = new CatchUpMessageQueue();
     private final MessageBatcher outgoing;
     private final AdaptiveTimeouts timeouts;
-    private final AgentClock clock;
+    private final EventLoopClock clock;
     private final TimeSlice slice;
     private final Consumer<AppendRequest> onRequest = this::onRequest;
     private final ReplicaFactory factory;
@@ -108,7 +107,7 @@ public final class ReplicaAgent implements Runnable {
         this.nanoTime = nanoTime;
         this.outgoing = new MessageBatcher(context.links());
         this.lastRoundNanos = nanoTime.getAsLong();
-        this.clock = new AgentClock(nanoTime, context.clock());
+        this.clock = new EventLoopClock(nanoTime, context.clock());
         this.slice = clock.newTimeSlice();
         this.timeouts = new AdaptiveTimeouts(context.times(), clock.read());
         this.factory = new ReplicaFactory(context, outgoing, sinks::answer, timeouts);
@@ -144,7 +143,6 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Fires due deadlines and runs the periodic check, without waiting for their timers. */
-    @Internal
     public void runDueWork() {
         mailbox.execute(() -> {
             clock.checkNow();
@@ -163,7 +161,7 @@ public final class ReplicaAgent implements Runnable {
     private void findEndNow(int partitionId, LongConsumer receiver) {
         LocalReplica replica = replicaOf(partitionId);
         if (replica == null) {
-            receiver.accept(Replicas.NO_END);
+            receiver.accept(ReplicaManager.NO_END);
         } else {
             replica.findEnd(receiver);
             markDirty(replica);
@@ -171,12 +169,14 @@ public final class ReplicaAgent implements Runnable {
     }
 
     /** Pauses this thread for a snapshot, and verifies its leaderships in the same task. */
-    void pause(WriterPause pause) {
+    void pause(SnapshotWritePause pause) {
         mailbox.execute(() -> {
-            List<WriterPause.Led> led = new ArrayList<>();
+            List<SnapshotWritePause.Led> led = new ArrayList<>();
             forEachReplica(replica -> {
                 if (replica.isServing()) {
-                    led.add(new WriterPause.Led(replica.partitionId(), replica.confirmedEnd()));
+                    led.add(
+                            new SnapshotWritePause.Led(
+                                    replica.partitionId(), replica.confirmedEnd()));
                 }
             });
             pause.block(led);
@@ -184,7 +184,7 @@ public final class ReplicaAgent implements Runnable {
                     findEndNow(
                             partition.partitionId(),
                             end -> {
-                                if (end != Replicas.NO_END) {
+                                if (end != ReplicaManager.NO_END) {
                                     pause.onVerified();
                                 }
                             }));
@@ -211,18 +211,18 @@ public final class ReplicaAgent implements Runnable {
         int lengthBytes = MessageCodec.lengthOf(envelope);
         if (history.mustQueue(envelope)) {
             messageBytes.addAndGet(lengthBytes);
-            history.add(new HistoryQueue.Received(node, envelope, lengthBytes));
+            history.add(new CatchUpMessageQueue.Received(node, envelope, lengthBytes));
         } else {
             history.removeAll(envelope.partitionId()).forEach(this::onHistory);
             batchBytes += lengthBytes;
             hasLiveInput |=
-                    !(envelope.message() instanceof Message.Append append
+                    !(envelope.message() instanceof ReplicationMessage.Append append
                             && append.entries().isEmpty());
             onMessage(node, envelope);
         }
     }
 
-    private void onHistory(HistoryQueue.Received message) {
+    private void onHistory(CatchUpMessageQueue.Received message) {
         messageBytes.addAndGet(-message.lengthBytes());
         onMessage(message.node(), message.envelope());
     }
@@ -262,7 +262,7 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    CompletableFuture<Optional<LogReport>> report(int partitionId) {
+    CompletableFuture<Optional<ReplicaLogSummary>> report(int partitionId) {
         return CompletableFuture.supplyAsync(
                 () -> Optional.ofNullable(replicaOf(partitionId)).flatMap(LocalReplica::report),
                 mailbox::execute);
@@ -282,14 +282,14 @@ public final class ReplicaAgent implements Runnable {
         return isDurable;
     }
 
-    void setFloors(Map<Integer, LogPoint> changed) {
+    void setFloors(Map<Integer, TermIndex> changed) {
         mailbox.execute(() -> {
             factory.setFloors(changed);
             forEachReplica(factory::applyFloor);
         });
     }
 
-    void removeLogs(int bucketId, Map<Integer, LogPoint> wanted) {
+    void removeLogs(int bucketId, Map<Integer, TermIndex> wanted) {
         mailbox.execute(() -> bucketOf(bucketId).removeLogs(wanted)); // partition n is in bucket n
     }
 
@@ -297,20 +297,6 @@ public final class ReplicaAgent implements Runnable {
         mailbox.execute(() -> {
             factory.setFenced(fenced);
             forEachReplica(replica -> replica.setFenced(clock.time(), fenced));
-        });
-    }
-
-    void setResting(boolean allowed) {
-        mailbox.execute(() -> {
-            factory.allowQuiescence(allowed);
-            forEachReplica(replica -> replica.setResting(allowed));
-        });
-    }
-
-    void allowLostRuns(boolean allowed) {
-        mailbox.execute(() -> {
-            factory.allowLostRuns(allowed);
-            forEachReplica(replica -> replica.log().allowLostRuns(allowed));
         });
     }
 
@@ -398,14 +384,14 @@ public final class ReplicaAgent implements Runnable {
 
     @Override
     public void run() {
-        var _ = SendRound.begin();
+        var _ = PerThreadMessageBatch.begin();
         buckets.forEach(owned -> owned.readHistoryInBackground(() -> mailbox.execute(() -> {})));
         for (long now = nanoTime.getAsLong(); shouldContinue(now); now = nanoTime.getAsLong()) {
             hasSynced = false;
             int work = doWork(now);
             // Under load, leave the ACKs buffered: the next iteration sends them with its entries.
             if (!hasSynced || mailbox.isEmpty()) {
-                SendRound.flush();
+                PerThreadMessageBatch.flush();
             }
             if (work == 0) {
                 long timeout = clock.nanosUntilTick(now);
@@ -416,7 +402,7 @@ public final class ReplicaAgent implements Runnable {
             }
         }
         failAllPending();
-        SendRound.end();
+        PerThreadMessageBatch.end();
     }
 
     /** Returns false once the agent is closed and its leadership transfers have ended. */
@@ -501,7 +487,7 @@ public final class ReplicaAgent implements Runnable {
         long bytes = 0;
         slice.renew();
         while (!history.isEmpty() && bytes < historyLimit() && slice.allowsNext()) {
-            HistoryQueue.Received next = history.remove();
+            CatchUpMessageQueue.Received next = history.remove();
             bytes += next.lengthBytes();
             onHistory(next);
             messages += 1 + runTasks();
@@ -523,7 +509,7 @@ public final class ReplicaAgent implements Runnable {
     /** Sends the messages of a batch before its sync, so that the followers write in parallel. */
     private void beforeSync() {
         outgoing.flush();
-        SendRound.flush();
+        PerThreadMessageBatch.flush();
         hasSynced = true;
     }
 
@@ -595,21 +581,5 @@ public final class ReplicaAgent implements Runnable {
 
     private int partitionOf(AppendRequest request) {
         return partitioning.partitionOf(request.partitionKey());
-    }
-
-    /**
-     * @deprecated Use {@link #offer(AppendRequest)}.
-     */
-    @Deprecated
-    public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppendAdapter.toCurrent(request));
-    }
-
-    /**
-     * @deprecated Use {@link #bootstrap}.
-     */
-    @Deprecated
-    public void found(int from) {
-        bootstrap(from);
     }
 }

@@ -1,8 +1,8 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.storage.bucket.BucketStore;
 import java.time.InstantSource;
 import java.util.function.IntConsumer;
@@ -16,21 +16,21 @@ import java.util.random.RandomGenerator;
  * @param table receives the published state of the partitions
  * @param onBatch receives a bucket id whenever new events in that bucket become visible
  * @param onForgotten receives this disk's incarnation, possibly repeatedly, when another node
- *     detects that it lost data (rule A8); must lead to {@link Replicas#beginIncarnation}
+ *     detects that it lost data (rule A8); must lead to {@link ReplicaManager#beginIncarnation}
  * @param clock timestamps events that have no timestamp
  * @param random thread-safe source of jitter and of new terms
  */
 public record ReplicaContext(
         Member self,
-        PeerLinks links,
-        PartitionTable table,
+        ReplicationSender links,
+        ReplicaStateTable table,
         IntConsumer onBatch,
         LongConsumer onForgotten,
         InstantSource clock,
         RandomGenerator random,
-        ReplicaLimits limits,
-        CopyLimits copyLimits,
-        Times times) {
+        ReplicaMemoryLimits limits,
+        LogCopyThrottle copyLimits,
+        ReplicationTimeouts times) {
 
     ReplicaContext withSelf(Member member) {
         return new ReplicaContext(
@@ -54,33 +54,5 @@ public record ReplicaContext(
             AdaptiveTimeouts timeouts,
             long time) {
         return new LocalReplica(partitionId, store, this, messages, answers, timeouts, time);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor. With this one, a replica whose disk has lost data
-     *     does not rejoin.
-     */
-    @Deprecated
-    public ReplicaContext(
-            Member self,
-            PeerLinks links,
-            PartitionTable table,
-            IntConsumer onBatch,
-            InstantSource clock,
-            RandomGenerator random,
-            ReplicaLimits limits,
-            CopyLimits copyLimits,
-            Times times) {
-        this(
-                self,
-                links,
-                table,
-                onBatch,
-                /* onForgotten= */ _ -> {},
-                clock,
-                random,
-                limits,
-                copyLimits,
-                times);
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.TermIndex;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.HashMap;
@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Opens the replicas of a bucket thread. Keeps the latest settings of the node, so that replicas
- * opened later receive them.
+ * Opens this node's partition replicas ({@link LocalReplica}) for one writer thread. Remembers the
+ * node's latest settings, such as each partition's target voters, and applies them to replicas that
+ * are opened later.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class ReplicaFactory {
@@ -18,16 +19,14 @@ final class ReplicaFactory {
     private final AppendResultHandler answers;
     private final AdaptiveTimeouts timeouts;
     private final Map<Integer, List<Member>> targets = new HashMap<>();
-    private final Map<Integer, LogPoint> floors = new HashMap<>();
+    private final Map<Integer, TermIndex> floors = new HashMap<>();
     private ReplicaContext context;
     private Map<Integer, Long> fullNodes = Map.of();
 
     /** Voters that a new partition needs to serve clients; -1 unless this node founds a cluster. */
     private int serveFrom = -1;
 
-    private boolean isQuiescent;
     private boolean mayBeDormant;
-    private boolean maySendLosses;
     private boolean isFenced;
 
     ReplicaFactory(
@@ -44,8 +43,6 @@ final class ReplicaFactory {
     LocalReplica open(int id, BucketStore store, long time) {
         LocalReplica replica = context.open(id, store, outgoing, answers, timeouts, time);
         replica.setTarget(targets.getOrDefault(id, List.of()));
-        replica.setResting(isQuiescent);
-        replica.log().allowLostRuns(maySendLosses);
         if (!timeouts.times().equals(context.times())) {
             replica.onTimeoutsChanged(time);
         }
@@ -60,7 +57,7 @@ final class ReplicaFactory {
     }
 
     void applyFloor(LocalReplica replica) {
-        LogPoint floor = floors.get(replica.partitionId());
+        TermIndex floor = floors.get(replica.partitionId());
         if (floor != null) {
             replica.setFloor(floor);
         }
@@ -88,7 +85,7 @@ final class ReplicaFactory {
         targets.putAll(changed);
     }
 
-    void setFloors(Map<Integer, LogPoint> changed) {
+    void setFloors(Map<Integer, TermIndex> changed) {
         floors.putAll(changed);
     }
 
@@ -98,14 +95,6 @@ final class ReplicaFactory {
 
     void setServeFrom(int votersNeeded) {
         serveFrom = votersNeeded;
-    }
-
-    void allowQuiescence(boolean allowed) {
-        isQuiescent = allowed;
-    }
-
-    void allowLostRuns(boolean allowed) {
-        maySendLosses = allowed;
     }
 
     void allowDormancy(boolean allowed) {

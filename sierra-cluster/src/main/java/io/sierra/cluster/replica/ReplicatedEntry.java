@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.VoterConfiguration;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     }
 
     @Override
-    public @Nullable Configuration configuration() {
+    public @Nullable VoterConfiguration configuration() {
         return encoded.kind() == FrameKind.CONFIGURATION
                 ? ConfigurationCodec.decode(encoded.body())
                 : null;

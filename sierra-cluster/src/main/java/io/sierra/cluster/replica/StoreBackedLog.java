@@ -1,15 +1,15 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.io.DescriptorRetry;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.io.FileDescriptorExhaustionBackoff;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
@@ -43,12 +43,12 @@ final class StoreBackedLog implements ReplicaLog {
     private final LogTermCache terms = new LogTermCache();
 
     /** The current voters, cached in decoded form because the protocol reads them constantly. */
-    private Configuration configuration;
+    private VoterConfiguration configuration;
 
     private long configurationIndex;
 
     /** The term and index of the last entry, cached because the protocol reads it constantly. */
-    private LogPoint end;
+    private TermIndex end;
 
     /** End of the last run that was received from another node, or uncommitted at startup (L1). */
     private long lastGoneIndex;
@@ -62,10 +62,6 @@ final class StoreBackedLog implements ReplicaLog {
     /** The entry whose file was unavailable to {@link #guessedFrom()}, or 0. */
     private long unreadIndex;
 
-    /** Whether all nodes can store a lost run. */
-    private boolean maySendLosses;
-
-    private boolean hasWithheldLoss;
     private boolean awaitsHistory;
 
     private int lastLengthBytes;
@@ -92,10 +88,10 @@ final class StoreBackedLog implements ReplicaLog {
         this.recent = new LogTailCache(recentBytes);
         this.configurationIndex = logs.configurationIndex(partitionId);
         this.configuration = decodeConfiguration();
-        this.end = new LogPoint(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
+        this.end = new TermIndex(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
         this.lossBound = end.index();
         terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
-        for (UnconfirmedEntry entry : logs.unconfirmed(partitionId)) {
+        for (UncommittedEntry entry : logs.unconfirmed(partitionId)) {
             terms.note(entry.logIndex(), entry.term());
             terms.note(entry.lastLogIndex(), entry.term());
             if (entry.lost() != null) {
@@ -111,12 +107,12 @@ final class StoreBackedLog implements ReplicaLog {
         erasuresAdded = -1;
     }
 
-    private Configuration decodeConfiguration() {
+    private VoterConfiguration decodeConfiguration() {
         return ConfigurationCodec.decode(ByteBuffer.wrap(logs.configuration(partitionId)));
     }
 
     @Override
-    public LogPoint end() {
+    public TermIndex end() {
         return end;
     }
 
@@ -294,11 +290,11 @@ final class StoreBackedLog implements ReplicaLog {
      * cold storage fails the replica.
      */
     private List<EncodedEntry> read(long index, int maxBytes) {
-        DescriptorRetry retry = new DescriptorRetry();
+        FileDescriptorExhaustionBackoff retry = new FileDescriptorExhaustionBackoff();
         while (true) {
             try {
                 return readOrThrow(index, maxBytes);
-            } catch (UnreachableException e) {
+            } catch (StorageUnavailableException e) {
                 if (!retry.awaitRetry(e)) {
                     return fail(index, e.toString());
                 }
@@ -310,7 +306,7 @@ final class StoreBackedLog implements ReplicaLog {
     private List<EncodedEntry> readToSend(long index, int maxBytes) {
         try {
             return readOrThrow(index, maxBytes);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             LOG.debug(
                     "partition {}: cannot read log entry {} for a follower while its file is"
                             + " unavailable",
@@ -321,23 +317,9 @@ final class StoreBackedLog implements ReplicaLog {
         }
     }
 
-    void allowLostRuns(boolean allowed) {
-        maySendLosses = allowed;
-    }
-
     @Override
     public List<Entry> toSend(List<Entry> entries) {
-        if (maySendLosses || entries.isEmpty() || !entries.getFirst().isLost()) {
-            return withoutErased(entries);
-        }
-        if (!hasWithheldLoss) {
-            hasWithheldLoss = true;
-            LOG.warn(
-                    "partition {} has an accepted data loss, which is copied only once all nodes"
-                            + " run release 0.7.0 or later. Keep this node's data until then",
-                    partitionId);
-        }
-        return List.of();
+        return withoutErased(entries);
     }
 
     /** Takes the replica out of replication, because it cannot read its own log. */
@@ -348,14 +330,15 @@ final class StoreBackedLog implements ReplicaLog {
         return List.of();
     }
 
-    private List<EncodedEntry> readOrThrow(long index, int maxBytes) throws UnreachableException {
+    private List<EncodedEntry> readOrThrow(long index, int maxBytes)
+            throws StorageUnavailableException {
         if (readFailure != null || index > end.index()) {
             return List.of();
         }
         List<EncodedEntry> read;
         try {
             read = logs.read(partitionId, index, maxBytes);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             throw e;
         } catch (IOException e) {
             return fail(index, e.toString());
@@ -423,7 +406,7 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean writeConfiguration(long term, Configuration wanted) {
+    public boolean writeConfiguration(long term, VoterConfiguration wanted) {
         return add(FrameKind.CONFIGURATION, term, ConfigurationCodec.encode(wanted));
     }
 
@@ -452,7 +435,7 @@ final class StoreBackedLog implements ReplicaLog {
         } else {
             recent.put(entry.logIndex(), new ReplicatedEntry(entry));
         }
-        end = new LogPoint(entry.term(), entry.lastLogIndex());
+        end = new TermIndex(entry.term(), entry.lastLogIndex());
         lastLengthBytes = entry.lengthBytes();
         long index = logs.configurationIndex(partitionId);
         if (index != configurationIndex || entry.kind() == FrameKind.CONFIGURATION) {
@@ -462,7 +445,7 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
-    public Configuration configuration() {
+    public VoterConfiguration configuration() {
         return configuration;
     }
 

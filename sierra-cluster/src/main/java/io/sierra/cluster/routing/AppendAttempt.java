@@ -1,8 +1,5 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.AppendSeries;
-import io.sierra.cluster.internal.RoutedAppend;
-
 /** One attempt to submit a client's append to the presumed leader. */
 final class AppendAttempt extends RoutedAppend {
     private final PendingClientAppend append;
@@ -11,7 +8,11 @@ final class AppendAttempt extends RoutedAppend {
 
     /** Creates an attempt; see {@link AppendOrderGuard} for {@code series} and {@code step}. */
     AppendAttempt(
-            PendingClientAppend append, int node, AppendSeries series, long step, long startNanos) {
+            PendingClientAppend append,
+            int node,
+            OrderedAppendSeries series,
+            long step,
+            long startNanos) {
         super(append.command(), series, step, append.attemptSink());
         this.append = append;
         this.node = node;
@@ -41,7 +42,7 @@ final class AppendAttempt extends RoutedAppend {
     }
 
     byte[] toBytes() {
-        return new RouterMessage.Append(
+        return new AppendForwardingMessage.Append(
                         series(), step(), number(), append.command(), reportsIdConflictLast())
                 .toBytes();
     }

@@ -1,19 +1,20 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.AppendSeries;
 import java.util.Arrays;
 
 /**
- * Enforces the order of the appends that one node forwards, and drops duplicates. Per partition, it
- * accepts the first step of a newer series or the next step of the current series. An append thus
- * never overtakes one that was lost or was rejected before this node became leader.
+ * Enforces, on a partition's leader, the order of the appends that one other node forwards, and
+ * drops duplicates. The sender numbers its appends (steps) within a series, and starts a new series
+ * when it retries. Per partition, the guard accepts the first step of a newer series or the next
+ * step of the current series. An append thus never overtakes one that was lost or was rejected
+ * before this node became leader.
  */
 final class AppendOrderGuard {
     /** A series number that lags by this much or more means that the sender has restarted. */
     private static final long MAX_LATE_SERIES = 1 << 20;
 
     /** By partition id: the current series. */
-    private final AppendSeries[] series;
+    private final OrderedAppendSeries[] series;
 
     /** By partition id: the next expected step of the current series. */
     private final long[] nextSteps;
@@ -29,8 +30,8 @@ final class AppendOrderGuard {
     }
 
     AppendOrderGuard(int partitionCount) {
-        series = new AppendSeries[partitionCount];
-        Arrays.setAll(series, _ -> new AppendSeries(0));
+        series = new OrderedAppendSeries[partitionCount];
+        Arrays.setAll(series, _ -> new OrderedAppendSeries(0));
         nextSteps = new long[partitionCount];
     }
 
@@ -46,18 +47,18 @@ final class AppendOrderGuard {
             return Arrival.AFTER_GAP;
         }
         if (isNewSeries) {
-            series[partitionId] = new AppendSeries(seriesOfAppend);
+            series[partitionId] = new OrderedAppendSeries(seriesOfAppend);
         }
         nextSteps[partitionId] = step + 1;
         return Arrival.NEXT;
     }
 
     /** Returns the current series if it has the given number, and otherwise an ended series. */
-    synchronized AppendSeries seriesOf(int partitionId, long number) {
+    synchronized OrderedAppendSeries seriesOf(int partitionId, long number) {
         if (series[partitionId].number() == number) {
             return series[partitionId];
         }
-        AppendSeries ended = new AppendSeries(number);
+        OrderedAppendSeries ended = new OrderedAppendSeries(number);
         ended.endAt(-1);
         return ended;
     }

@@ -1,6 +1,5 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.AppendSeries;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
@@ -29,14 +28,14 @@ final class AppendQueue {
     private final int partitionId;
     private final int bucketId;
     private final int ownNode;
-    private final Leaders leaders;
+    private final LeaderLookup leaders;
     private final LongSupplier nanoClock;
     private final AppendRingBuffer appends = new AppendRingBuffer();
 
     /** Index of the node to which appends are currently being sent. */
-    private int leader = Leaders.NONE;
+    private int leader = LeaderLookup.NONE;
 
-    private AppendSeries series;
+    private OrderedAppendSeries series;
     private long nextStep;
 
     /** Number of the first append not yet attempted in the current series. */
@@ -60,7 +59,7 @@ final class AppendQueue {
             int partitionId,
             int bucketId,
             int ownNode,
-            Leaders leaders,
+            LeaderLookup leaders,
             LongSupplier nanoClock,
             long firstSeries) {
         this.partitionId = partitionId;
@@ -68,7 +67,7 @@ final class AppendQueue {
         this.ownNode = ownNode;
         this.leaders = leaders;
         this.nanoClock = nanoClock;
-        this.series = new AppendSeries(firstSeries);
+        this.series = new OrderedAppendSeries(firstSeries);
     }
 
     synchronized @Nullable Failure add(PendingClientAppend append) {
@@ -112,7 +111,7 @@ final class AppendQueue {
         }
         boolean maySend = isLeaderProven || appends.first() >= nextNumber;
         PendingClientAppend append =
-                leader == Leaders.NONE || isBackingOff || !maySend
+                leader == LeaderLookup.NONE || isBackingOff || !maySend
                         ? null
                         : appends.from(nextNumber);
         busy = append != null;
@@ -135,7 +134,7 @@ final class AppendQueue {
     }
 
     private void beginSeries() {
-        series = new AppendSeries(series.number() + 1);
+        series = new OrderedAppendSeries(series.number() + 1);
         nextStep = 0;
         nextNumber = appends.first();
         isLeaderProven = false;

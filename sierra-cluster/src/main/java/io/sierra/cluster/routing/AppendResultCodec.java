@@ -4,9 +4,12 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
-import java.util.ArrayList;
 import java.util.List;
 
+/**
+ * Encodes and decodes the result of an append, which the leader returns to the node that forwarded
+ * it.
+ */
 final class AppendResultCodec {
     private static final int APPENDED = 1;
     private static final int REFUSED = 2;
@@ -15,14 +18,12 @@ final class AppendResultCodec {
 
     static void write(AppendResult result, MessageWriter out) {
         switch (result) {
-            case AppendResult.Appended appended -> {
-                out.code(APPENDED)
-                        .partitionKey(appended.partitionKey())
-                        .number(appended.partitionId())
-                        .number(appended.firstPartitionSequence())
-                        .number(appended.events().size());
-                appended.events().forEach(event -> write(event, out));
-            }
+            case AppendResult.Appended appended ->
+                    out.code(APPENDED)
+                            .partitionKey(appended.partitionKey())
+                            .number(appended.partitionId())
+                            .number(appended.firstPartitionSequence())
+                            .list(appended.events(), event -> write(event, out));
             case AppendResult.Refused(Failure failure) -> {
                 out.code(REFUSED);
                 FailureCodec.write(failure, out);
@@ -43,17 +44,13 @@ final class AppendResultCodec {
         PartitionKey key = in.partitionKey();
         int partitionId = in.smallNumber();
         long firstSequence = in.number();
-        int count = in.count();
-        List<AppendedEvent> events = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            events.add(
-                    new AppendedEvent(
-                            in.eventId(),
-                            in.streamId(),
-                            in.number(),
-                            /* timestampMillis= */ in.int64()));
-        }
+        List<AppendedEvent> events = in.list(() -> readEvent(in));
         return new AppendResult.Appended(key, partitionId, firstSequence, events);
+    }
+
+    private static AppendedEvent readEvent(MessageReader in) {
+        return new AppendedEvent(
+                in.eventId(), in.streamId(), in.number(), /* timestampMillis= */ in.int64());
     }
 
     private static void write(AppendedEvent event, MessageWriter out) {

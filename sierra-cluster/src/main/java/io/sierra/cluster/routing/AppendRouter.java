@@ -1,6 +1,5 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -36,10 +35,10 @@ public final class AppendRouter implements AutoCloseable {
 
     private final Partitioning partitioning;
     private final int ownNode;
-    private final LocalAppends localAppends;
-    private final AppendGate gate;
-    private final Sender sender;
-    private final Visibility visibility;
+    private final LocalAppender localAppends;
+    private final AppendFeatureGate gate;
+    private final PeerMessageSender sender;
+    private final CommitVisibility visibility;
     private final long timeoutNanos;
     private final LongSupplier nanoClock;
     private final EventIdAssigner idAssigner;
@@ -69,11 +68,11 @@ public final class AppendRouter implements AutoCloseable {
     public AppendRouter(
             Partitioning partitioning,
             int ownNode,
-            Leaders leaders,
-            LocalAppends localAppends,
-            AppendGate gate,
-            Sender sender,
-            Visibility visibility,
+            LeaderLookup leaders,
+            LocalAppender localAppends,
+            AppendFeatureGate gate,
+            PeerMessageSender sender,
+            CommitVisibility visibility,
             Duration timeout,
             LongSupplier nanoClock,
             InstantSource clock,
@@ -111,10 +110,6 @@ public final class AppendRouter implements AutoCloseable {
     public @Nullable Failure offer(AppendRequest request) {
         Command.Write command = idAssigner.stamp(request);
         int partitionId = partitioning.partitionOf(command.partitionKey());
-        Failure gateFailure = gate.refusalOf(request, partitionId, ownNode);
-        if (gateFailure != null && !(gateFailure instanceof Failure.NoLeader)) {
-            return gateFailure; // once queued, it would block later appends
-        }
         AppendQueue queue = queues.get(partitionId);
         AppendSink attemptSink = new AttemptSink(this, request.sink());
         long deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
@@ -150,15 +145,9 @@ public final class AppendRouter implements AutoCloseable {
     }
 
     private void sendAttempt(AppendAttempt attempt) {
-        Failure gateFailure = gate.refusalOf(attempt, attempt.partitionId(), attempt.node());
-        if (gateFailure != null) {
-            // This failure did not come from the leader: an earlier attempt may have stored the
-            // events.
-            RetryDecision decision =
-                    gateFailure instanceof Failure.NoLeader
-                            ? RetryDecision.NOT_LEADER
-                            : RetryDecision.REJECTED;
-            onLocalResult(attempt, new Refused(gateFailure), decision);
+        if (!gate.admits(attempt, attempt.partitionId())) {
+            Refused later = new Refused(new Failure.NoLeader(attempt.partitionId()));
+            onLocalResult(attempt, later, RetryDecision.NOT_LEADER);
             attempt.sink().flush();
             return;
         }
@@ -191,19 +180,19 @@ public final class AppendRouter implements AutoCloseable {
 
     /** Handles another router's message. Out-of-order delivery is safe, but causes a retry. */
     public void onMessage(int fromNode, byte[] message) {
-        RouterMessage content;
+        AppendForwardingMessage content;
         try {
-            content = RouterMessage.read(message);
+            content = AppendForwardingMessage.read(message);
         } catch (IllegalArgumentException e) {
             LOG.warn("cannot decode a message from node {}: {}", fromNode, e.toString());
             return;
         }
         switch (content) {
-            case RouterMessage.Append append ->
+            case AppendForwardingMessage.Append append ->
                     forwardingNodes
                             .computeIfAbsent(fromNode, this::newForwardingNode)
                             .onAppend(append);
-            case RouterMessage.ResponseBatch(var answers) -> {
+            case AppendForwardingMessage.ResponseBatch(var answers) -> {
                 answers.forEach(this::onAnswer);
                 answers.forEach(answer -> sendAttempts(queues.get(answer.partitionId())));
             }
@@ -217,11 +206,12 @@ public final class AppendRouter implements AutoCloseable {
 
     private @Nullable Failure offerForwarded(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
-        Failure gateFailure = gate.refusalOf(request, partitionId, ownNode);
-        return gateFailure == null ? localAppends.offer(request) : gateFailure;
+        return gate.admits(request, partitionId)
+                ? localAppends.offer(request)
+                : new Failure.NoLeader(partitionId);
     }
 
-    private void onAnswer(RouterMessage.Response answer) {
+    private void onAnswer(AppendForwardingMessage.Response answer) {
         int partitionId = answer.partitionId();
         AppendResult result = answer.result();
         PendingClientAppend append =
@@ -289,42 +279,5 @@ public final class AppendRouter implements AutoCloseable {
             }
         }
         awaitingVisibility.keySet().forEach(this::onVisible);
-    }
-
-    /**
-     * @deprecated Use {@link #offer(AppendRequest)}.
-     */
-    @Deprecated
-    public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppendAdapter.toCurrent(request));
-    }
-
-    /**
-     * @deprecated Use the constructor with an {@link AppendGate}. This one lets every append pass.
-     */
-    @Deprecated
-    public AppendRouter(
-            Partitioning partitioning,
-            int ownNode,
-            Leaders leaders,
-            LocalAppends localAppends,
-            Sender sender,
-            Visibility visibility,
-            Duration timeout,
-            LongSupplier nanoClock,
-            InstantSource clock,
-            Supplier<RandomGenerator> random) {
-        this(
-                partitioning,
-                ownNode,
-                leaders,
-                localAppends,
-                /* gate= */ (_, _, _) -> null,
-                sender,
-                visibility,
-                timeout,
-                nanoClock,
-                clock,
-                random);
     }
 }

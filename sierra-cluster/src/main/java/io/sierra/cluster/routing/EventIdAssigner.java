@@ -1,8 +1,8 @@
 package io.sierra.cluster.routing;
 
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.agent.AppendRequest;

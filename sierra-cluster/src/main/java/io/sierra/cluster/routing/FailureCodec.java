@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.Failure.ListIncomplete;
 import io.sierra.protocol.reply.Failure.MailboxFull;
 import io.sierra.protocol.reply.Failure.MemoryFull;
 import io.sierra.protocol.reply.Failure.NoLeader;
+import io.sierra.protocol.reply.Failure.NoMajority;
 import io.sierra.protocol.reply.Failure.NoSuchPartition;
 import io.sierra.protocol.reply.Failure.NoSuchSubscription;
 import io.sierra.protocol.reply.Failure.OutcomeUnknown;
@@ -21,6 +22,7 @@ import io.sierra.protocol.reply.Failure.ReadFailed;
 import io.sierra.protocol.reply.Failure.ShuttingDown;
 import io.sierra.protocol.reply.Failure.TooManySubscriptions;
 import io.sierra.protocol.reply.Failure.TransactionTooLarge;
+import io.sierra.protocol.reply.Failure.UnconfirmedUsers;
 import io.sierra.protocol.reply.Failure.WriteDelayed;
 import io.sierra.protocol.reply.Failure.WriteFailed;
 import io.sierra.protocol.reply.Failure.WrongExpectedVersion;
@@ -70,6 +72,8 @@ final class FailureCodec {
             case PartitionUnreachable(var partition) -> out.code(22).number(partition);
             case ListIncomplete(var bucket, var segments) ->
                     out.code(23).number(bucket).number(segments);
+            case NoMajority() -> out.code(24);
+            case UnconfirmedUsers() -> out.code(25);
         }
     }
 
@@ -104,6 +108,8 @@ final class FailureCodec {
             case 21 -> new ShuttingDown();
             case 22 -> new PartitionUnreachable(in.smallNumber());
             case 23 -> new ListIncomplete(in.smallNumber(), in.smallNumber());
+            case 24 -> new NoMajority();
+            case 25 -> new UnconfirmedUsers();
             default -> throw MessageReader.unknown("failure", code);
         };
     }

@@ -1,8 +1,6 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.internal.AppendSeries;
-import io.sierra.cluster.internal.RoutedAppend;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Appended;
@@ -21,9 +19,9 @@ final class ForwardedAppendHandler implements AppendSink {
 
     private final int node;
     private final Partitioning partitioning;
-    private final LocalAppends localAppends;
-    private final Sender sender;
-    private final Visibility visibility;
+    private final LocalAppender localAppends;
+    private final PeerMessageSender sender;
+    private final CommitVisibility visibility;
     private final AppendOrderGuard order;
 
     /** Responses buffered until the next flush, or null; guarded by {@code this}. */
@@ -32,9 +30,9 @@ final class ForwardedAppendHandler implements AppendSink {
     ForwardedAppendHandler(
             int node,
             Partitioning partitioning,
-            LocalAppends localAppends,
-            Sender sender,
-            Visibility visibility) {
+            LocalAppender localAppends,
+            PeerMessageSender sender,
+            CommitVisibility visibility) {
         this.node = node;
         this.partitioning = partitioning;
         this.localAppends = localAppends;
@@ -49,9 +47,9 @@ final class ForwardedAppendHandler implements AppendSink {
         private final boolean reportsIdConflictLast;
 
         ForwardedAppend(
-                RouterMessage.Append append,
+                AppendForwardingMessage.Append append,
                 int partitionId,
-                AppendSeries series,
+                OrderedAppendSeries series,
                 AppendSink sink) {
             super(append.command(), series, append.step(), sink);
             this.partitionId = partitionId;
@@ -66,10 +64,10 @@ final class ForwardedAppendHandler implements AppendSink {
     }
 
     /** Passes an append to the local replica. A forwarded append is never forwarded again. */
-    void onAppend(RouterMessage.Append append) {
+    void onAppend(AppendForwardingMessage.Append append) {
         int partitionId = partitioning.partitionOf(append.command().partitionKey());
         var arrival = order.arrive(partitionId, append.series(), append.step());
-        AppendSeries series = order.seriesOf(partitionId, append.series());
+        OrderedAppendSeries series = order.seriesOf(partitionId, append.series());
         ForwardedAppend request = new ForwardedAppend(append, partitionId, series, this);
         Failure rejection =
                 switch (arrival) {
@@ -96,7 +94,7 @@ final class ForwardedAppendHandler implements AppendSink {
         }
         long revealedEnd = revealedEnd(partitionId, response);
         if (add(
-                new RouterMessage.Response(
+                new AppendForwardingMessage.Response(
                         partitionId, append.series(), append.number, revealedEnd, response))) {
             flush();
         }
@@ -115,7 +113,7 @@ final class ForwardedAppendHandler implements AppendSink {
     }
 
     /** Buffers a response; returns true if the buffer should be sent now. */
-    private synchronized boolean add(RouterMessage.Response answer) {
+    private synchronized boolean add(AppendForwardingMessage.Response answer) {
         MessageWriter out = answers;
         if (out == null) {
             out = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.APPEND_ANSWERS);

@@ -7,14 +7,15 @@ import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Decodes the fields that {@link MessageWriter} wrote, in the same order. Malformed input causes
  * {@link IllegalArgumentException} or {@link java.nio.BufferUnderflowException}.
  */
 public final class MessageReader {
-    /** Part of the error text with which an older release rejects an unknown read request. */
-    public static final String UNKNOWN_QUESTION = "there is no question of code ";
 
     private final ByteBuffer buffer;
 
@@ -65,6 +66,17 @@ public final class MessageReader {
                             .formatted(count, buffer.remaining()));
         }
         return (int) count;
+    }
+
+    /** Reads an item count, and then that many items. */
+    public <T> List<T> list(Supplier<T> reader) {
+        int count = count();
+        List<T> items =
+                new ArrayList<>(); // grows as items are decoded, since the count may be corrupt
+        for (int i = 0; i < count; i++) {
+            items.add(reader.get());
+        }
+        return items;
     }
 
     public byte[] bytes() {

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.function.Consumer;
 
 /**
  * Encodes the fields of a message between nodes. Longs are little-endian, a <i>number</i> is an
@@ -70,6 +72,12 @@ public final class MessageWriter {
         number(bytes.length);
         room(bytes.length).put(bytes);
         return this;
+    }
+
+    /** Writes an item count, and then each item. */
+    public <T> void list(Collection<T> items, Consumer<T> writer) {
+        number(items.size());
+        items.forEach(writer);
     }
 
     public MessageWriter text(String text) {

@@ -42,6 +42,8 @@ enum RetryDecision {
                     Failure.PartitionFailed _,
                     Failure.PartitionLoading _,
                     Failure.PartitionUnreachable _,
+                    Failure.NoMajority _,
+                    Failure.UnconfirmedUsers _,
                     Failure.ListIncomplete _,
                     Failure.ReadFailed _,
                     Failure.NoSuchSubscription _,

@@ -7,7 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes the watchers of a bucket's partitions after each commit; idle without watchers. */
+/**
+ * Wakes the subscriptions and long polls that wait on the partitions of one storage bucket, after
+ * each commit in that bucket. Does nothing while none are waiting.
+ */
 final class BucketCommitNotifier extends CoalescingTask {
     private final IntFunction<@Nullable Failure> offlineReason;
     private final Set<PartitionEventNotifier> watched = ConcurrentHashMap.newKeySet();

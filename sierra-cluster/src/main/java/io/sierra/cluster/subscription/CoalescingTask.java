@@ -1,6 +1,6 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.ReaderPoolGuard;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -53,11 +53,11 @@ abstract class CoalescingTask implements Runnable {
             return;
         }
         try {
-            SharedThreads.call(() -> {
+            ReaderPoolGuard.call(() -> {
                 reading.resume();
                 return null;
             });
-        } catch (SharedThreads.InArchiveException _) {
+        } catch (ReaderPoolGuard.InArchiveException _) {
             needsArchive = true;
             signal();
         }

@@ -3,18 +3,16 @@ package io.sierra.cluster.subscription;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Flow control that limits a subscription's unacknowledged events. Cursors number the events from
- * 0. Initially cursors below {@code width} may be sent; acknowledging {@code a} allows up to {@code
- * a + width}.
+ * Flow control that limits a subscription's unacknowledged events. The delivered events are
+ * numbered from 0, and an event's number is its cursor. Initially cursors below {@code width} may
+ * be sent; acknowledging {@code a} allows up to {@code a + width}.
  */
 final class DeliveryWindow {
     private final long width;
-    private final AtomicLong acknowledgedEnd;
+    private final AtomicLong acknowledgedEnd = new AtomicLong();
 
-    /** Creates a window in which the cursors below {@code acknowledgedEnd} are acknowledged. */
-    DeliveryWindow(long width, long acknowledgedEnd) {
+    DeliveryWindow(long width) {
         this.width = width;
-        this.acknowledgedEnd = new AtomicLong(acknowledgedEnd);
     }
 
     long width() {

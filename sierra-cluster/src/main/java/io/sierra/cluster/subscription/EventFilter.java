@@ -1,8 +1,7 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.IndexQuery;
 
 /** Selects the events that a subscription delivers. Called by one thread at a time. */
 @FunctionalInterface
@@ -12,13 +11,11 @@ public interface EventFilter {
     boolean matches(EventView event);
 
     /** Returns a superset of the matching events that the selection index can find. */
-    @Internal
     default IndexQuery query() {
         return IndexQuery.ALL;
     }
 
     /** Returns this filter with a query, which must select all events that match. */
-    @Internal
     default EventFilter withQuery(IndexQuery query) {
         return query.equals(query())
                 ? this
@@ -36,7 +33,6 @@ public interface EventFilter {
     }
 
     /** Returns a narrower filter, which keeps the query of this filter. */
-    @Internal
     default EventFilter and(EventFilter other) {
         EventFilter both = event -> matches(event) && other.matches(event);
         return both.withQuery(query());

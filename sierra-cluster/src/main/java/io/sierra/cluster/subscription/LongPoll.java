@@ -1,15 +1,14 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.cluster.internal.PollControl;
-import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
+import io.sierra.cluster.subscription.ReadyCursorQueue.Entry;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.ReaderPoolGuard;
+import io.sierra.storage.read.ScanSkipBudget;
 import io.sierra.storage.read.TextSearch;
-import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,9 +25,12 @@ import org.jspecify.annotations.Nullable;
  * they are empty, registers watchers and reads them again to avoid a lost wake-up. After that it
  * reads only sources with new events. While waiting it holds no thread and no events.
  *
+ * <p>A poll that finds no events starts a read barrier. It ends without events only if it finds
+ * none after the barrier has passed.
+ *
  * <p>All reading and all listener calls happen on one thread at a time; other threads only signal.
  */
-public final class LongPoll implements PollControl {
+public final class LongPoll implements LongPollHandle {
 
     /** Number of sources to read before yielding the thread. */
     private static final int SLICE_SOURCES = 256;
@@ -37,7 +39,8 @@ public final class LongPoll implements PollControl {
     private static final int SLICE_EVENTS = 10_000;
 
     private final SubscriptionContext owner;
-    private final ReadySourceQueue sources;
+    private final ReadyCursorQueue sources;
+    private final StalenessGuard guard;
     private final Worker worker;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
 
@@ -47,18 +50,20 @@ public final class LongPoll implements PollControl {
     @Published private volatile boolean mayWait;
 
     LongPoll(
-            List<? extends EventSource> sources,
+            List<? extends EventReadCursor> sources,
             EventFilter filter,
-            PollSearch search,
+            LongPollTextFilter search,
             long count,
             boolean mayWait,
             boolean reportsPositions,
-            PollListener listener,
+            LongPollListener listener,
+            StalenessGuard guard,
             SubscriptionContext owner,
             Function<int[], Executor> threads) {
         this.owner = owner;
+        this.guard = guard;
         this.mayWait = mayWait;
-        this.sources = new ReadySourceQueue(sources, owner.tails(), new ArrivalListener());
+        this.sources = new ReadyCursorQueue(sources, owner.tails(), new ArrivalListener());
         int[] partitionIds = this.sources.partitionIds();
         Executor executor = task -> threads.apply(partitionIds).execute(task);
         this.worker = new Worker(executor, filter, search, count, reportsPositions, listener);
@@ -96,7 +101,7 @@ public final class LongPoll implements PollControl {
     }
 
     /** Signals the worker when a source has new events or fails. */
-    private final class ArrivalListener implements ReadySourceQueue.Listener {
+    private final class ArrivalListener implements ReadyCursorQueue.Listener {
         @Override
         public void onQueued() {
             worker.signal();
@@ -123,7 +128,13 @@ public final class LongPoll implements PollControl {
 
         private final long count;
         private final boolean reportsPositions;
-        private final PollListener listener;
+        private final LongPollListener listener;
+
+        private final Runnable resume = this::signal;
+        private final ConsumerBarrier barrier = new ConsumerBarrier(guard);
+
+        /** Whether a pass over all sources has begun after the barrier had passed. */
+        private boolean isCurrent = !barrier.isNeeded();
 
         /** Sources to read in the current pass, in command order. */
         private List<Entry> round = sources.all();
@@ -159,10 +170,10 @@ public final class LongPoll implements PollControl {
         Worker(
                 Executor executor,
                 EventFilter filter,
-                PollSearch search,
+                LongPollTextFilter search,
                 long count,
                 boolean reportsPositions,
-                PollListener listener) {
+                LongPollListener listener) {
             super(executor, owner.archiveThreads());
             this.filter = filter;
             boolean isAfterFilter = search.isAfterFilter() && !search.text().isEmpty();
@@ -178,10 +189,15 @@ public final class LongPoll implements PollControl {
             if (closed) {
                 return;
             }
+            Failure cutOff = guard.cutOffFailure();
             try {
-                read(this::readSlice);
+                if (cutOff != null) {
+                    end(cutOff);
+                } else {
+                    read(this::readSlice);
+                }
             } catch (IOException | RuntimeException | Error e) {
-                end(PollFailures.of(e));
+                end(LongPollErrorMapper.of(e));
             }
             if (ended.get()) {
                 close();
@@ -189,7 +205,7 @@ public final class LongPoll implements PollControl {
         }
 
         private void readSlice() throws IOException {
-            SkipBudget skips = new SkipBudget();
+            ScanSkipBudget skips = new ScanSkipBudget();
             for (int i = 0; i < SLICE_SOURCES; i++) {
                 if (ended.get()) {
                     return;
@@ -206,7 +222,7 @@ public final class LongPoll implements PollControl {
         }
 
         /** Reads a source; returns false if the thread should be yielded before continuing. */
-        private boolean read(Entry watched, SkipBudget skips) throws IOException {
+        private boolean read(Entry watched, ScanSkipBudget skips) throws IOException {
             current = watched;
             taken = isInterrupted ? taken : 0;
             isInterrupted = false;
@@ -225,7 +241,7 @@ public final class LongPoll implements PollControl {
                                         watched.source.selecting(filter.query(), this::onEvent))
                                 : watched.source.readSelected(
                                         reader, selection, filter.query(), this::onEvent);
-            } catch (SharedThreads.InArchiveException e) {
+            } catch (ReaderPoolGuard.InArchiveException e) {
                 if (full || taken == count) {
                     return true; // the read was only checking for more events
                 }
@@ -283,15 +299,25 @@ public final class LongPoll implements PollControl {
             if (reason == null && roundOfAll) {
                 reason = findOfflineReason();
             }
+            if (reason == null) {
+                barrier.start(sources.partitionIds(), resume);
+                reason = barrier.failure();
+            }
             if (reason != null) {
                 end(reason);
                 return false;
             }
-            if (!mayWait) {
+            boolean isWaitOver = !mayWait;
+            if (isWaitOver && isCurrent) {
                 finish();
                 return false;
             }
-            if (!watching) {
+            if (isWaitOver && barrier.hasPassed(sources.partitionIds())) {
+                isCurrent = true;
+                begin(sources.all()); // notifications can lag behind the barrier
+                return true;
+            }
+            if (!isWaitOver && !watching) {
                 watch();
                 begin(sources.all());
                 return true;
@@ -334,6 +360,7 @@ public final class LongPoll implements PollControl {
             owner.onWaiting(LongPoll.this, true);
             listener.onWaiting();
             sources.watch();
+            guard.watch(resume);
         }
 
         /** Completes the poll with the events found so far. */
@@ -364,6 +391,7 @@ public final class LongPoll implements PollControl {
             }
             if (watching) {
                 sources.unwatch();
+                guard.unwatch(resume);
                 owner.onWaiting(LongPoll.this, false);
             }
             owner.onEnded(LongPoll.this);

@@ -6,8 +6,8 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.PausingVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SkipLimitedEventVisitor;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies the watchers of one partition of new events. For stream watchers, it reads each event
- * once and looks up the stream, so an event's cost is independent of other streams' watchers.
+ * Notifies the subscriptions and long polls that wait on one partition (its watchers) of new
+ * events. For watchers of single streams, it reads each event once and looks up the stream, so an
+ * event's cost is independent of other streams' watchers.
  *
  * <p>A watcher misses nothing if it reads the log after registering. That read covers earlier
  * commits, and this class covers later commits, because {@link #position} is not beyond the
@@ -40,7 +41,7 @@ final class PartitionEventNotifier implements EventVisitor {
     @Published private volatile long examineFrom;
 
     /** First sequence that has not been examined. */
-    private long position;
+    @Published private volatile long position;
 
     /** The last watermark of which {@link #watchers} were notified. */
     private long announced;
@@ -72,6 +73,11 @@ final class PartitionEventNotifier implements EventVisitor {
 
     boolean isWatched() {
         return !watchers.isEmpty() || !streamWatchers.isEmpty();
+    }
+
+    /** Returns true if the stream watchers have been notified of all events below a watermark. */
+    boolean hasAnnounced(long watermark) {
+        return Math.max(position, examineFrom) >= watermark;
     }
 
     void add(EventWatcher watcher) {
@@ -132,7 +138,7 @@ final class PartitionEventNotifier implements EventVisitor {
                             ScanRange.ascending(first, watermark - 1),
                             SLICE_EVENTS,
                             watermark,
-                            new PausingVisitor(this, new SkipBudget()));
+                            new SkipLimitedEventVisitor(this, new ScanSkipBudget()));
             position = Math.max(position, next);
             return next != ScanRange.NO_MORE;
         } catch (IOException | RuntimeException | Error e) {
@@ -142,8 +148,8 @@ final class PartitionEventNotifier implements EventVisitor {
                     partitionId,
                     first,
                     e);
-            position = watermark;
             streamWatchers.values().forEach(set -> set.forEach(EventWatcher::onArrival));
+            position = watermark;
             return false;
         }
     }

@@ -10,8 +10,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes the watchers of the whole store when any partition has new events or is offline. The cost
- * of registering a watcher does not depend on the number of partitions.
+ * Wakes the readers that wait for events anywhere in the store (watchers) when any partition has
+ * new events or is offline. The cost of registering a watcher does not depend on the number of
+ * partitions.
  */
 final class StoreCommitNotifier extends CoalescingTask {
     private final int partitionCount;

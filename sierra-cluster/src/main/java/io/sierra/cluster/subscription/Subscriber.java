@@ -1,6 +1,5 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -34,12 +33,14 @@ public interface Subscriber {
      * @param hasBacklog true if new events may be waiting
      * @return true if the call has made progress
      */
-    @Internal
     default boolean redeliver(boolean hasBacklog, EventVisitor delivery) throws IOException {
         return false;
     }
 
-    /** Called, if requested, whenever all committed events have been delivered. */
+    /** Called whenever all events that this node knows have been delivered. */
+    default void onReadToEnd(Positions positions) {}
+
+    /** Called, if requested, whenever a read barrier confirms that no events remain. */
     void onCaughtUp(Positions positions);
 
     /** Called, if requested, when nothing was sent for the heartbeat interval. */

@@ -1,14 +1,14 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
+import io.sierra.cluster.subscription.ReadyCursorQueue.Entry;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionUnreachableException;
-import io.sierra.storage.read.SharedThreads;
-import io.sierra.storage.read.internal.SkipBudget;
+import io.sierra.storage.read.ReaderPoolGuard;
+import io.sierra.storage.read.ScanSkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -41,10 +41,13 @@ import org.slf4j.LoggerFactory;
  * continues with the rest. It treats a corrupt or offline partition the same way if the subscriber
  * {@linkplain Subscriber#outlivesFailedPartitions requests it}.
  *
+ * <p>Events never wait for a read barrier, but the report that it has caught up does. It ends if
+ * its node is cut off. See {@link StalenessGuard}.
+ *
  * <p>When it {@linkplain #changePartitions changes partitions}, cursors continue to count, and
  * events already sent can still be acknowledged.
  */
-public final class Subscription implements Feed {
+public final class Subscription implements SubscriptionController {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
 
     /** Number of events to read before yielding the thread. */
@@ -64,6 +67,8 @@ public final class Subscription implements Feed {
     private final WatcherRegistry tails;
     private final SubscriptionContext owner;
     private final EventFilter filter;
+    private final StalenessGuard guard;
+    private final Runnable resume = this::resume;
     private final Subscriber subscriber;
     private final boolean outlivesFailures;
     private final DeliveryWindow window;
@@ -78,7 +83,7 @@ public final class Subscription implements Feed {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     /** The streams or partitions being read. Replaced only by {@link DeliveryPump}. */
-    @Published private volatile ReadySourceQueue sources;
+    @Published private volatile ReadyCursorQueue sources;
 
     /** Whether all sources are queued; reading earlier could falsely report being caught up. */
     @Published private volatile boolean started;
@@ -89,7 +94,7 @@ public final class Subscription implements Feed {
     /** Creates an unstarted subscription; {@code threads} picks an executor by partition ids. */
     Subscription(
             UUID id,
-            List<? extends EventSource> sources,
+            List<? extends EventReadCursor> sources,
             SubscriptionSettings settings,
             Subscriber subscriber,
             SubscriptionContext owner,
@@ -99,12 +104,12 @@ public final class Subscription implements Feed {
         this.tails = owner.tails();
         this.owner = owner;
         this.filter = settings.filter();
+        this.guard = settings.guard();
         this.subscriber = subscriber;
         this.outlivesFailures = subscriber.outlivesFailedPartitions();
-        this.window = new DeliveryWindow(settings.window(), settings.acknowledgedEnd());
-        this.nextCursor = settings.firstCursor();
+        this.window = new DeliveryWindow(settings.window());
         this.pump = new DeliveryPump(threads, settings, new SubscriptionPositionsView(sources));
-        this.sources = new ReadySourceQueue(sources, tails, pump);
+        this.sources = new ReadyCursorQueue(sources, tails, pump);
     }
 
     @Override
@@ -115,11 +120,15 @@ public final class Subscription implements Feed {
     @Override
     public void start() {
         watch(sources);
+        guard.watch(resume);
+        if (ended.get()) {
+            guard.unwatch(resume);
+        }
         started = true;
         pump.signal();
     }
 
-    private void watch(ReadySourceQueue fresh) {
+    private void watch(ReadyCursorQueue fresh) {
         fresh.watch();
         for (Entry entry : fresh.all()) {
             fresh.queue(entry);
@@ -150,12 +159,12 @@ public final class Subscription implements Feed {
      * @param starts next sequence to read, by partition id; the partitions must exist
      */
     public void changePartitions(SortedMap<Integer, Long> starts) {
-        List<EventSource> partitions = new ArrayList<>();
+        List<EventReadCursor> partitions = new ArrayList<>();
         starts.forEach(
-                (partitionId, next) -> partitions.add(new PartitionSource(partitionId, next)));
+                (partitionId, next) -> partitions.add(new PartitionReadCursor(partitionId, next)));
         pump.restart(new SubscriptionPositionsView(partitions));
         sources.unwatch();
-        sources = new ReadySourceQueue(partitions, tails, pump);
+        sources = new ReadyCursorQueue(partitions, tails, pump);
         owner.onChanged(this);
         watch(sources);
     }
@@ -181,6 +190,7 @@ public final class Subscription implements Feed {
         if (ended.compareAndSet(false, true)) {
             owner.onEnded(this);
             sources.unwatch();
+            guard.unwatch(resume);
             pump.cancelTimer();
         }
     }
@@ -191,13 +201,14 @@ public final class Subscription implements Feed {
     }
 
     @Override
-    public Progress progress() throws IOException {
-        List<Progress.Position> found = new ArrayList<>();
+    public SubscriptionProgress progress() throws IOException {
+        List<SubscriptionProgress.Position> found = new ArrayList<>();
         for (Entry watched : sources.all()) {
             found.add(watched.source.progress(reader));
         }
         long acknowledged = window.acknowledgedEnd(); // read first, so it cannot exceed nextCursor
-        return new Progress(nextCursor, acknowledged, window.width(), List.copyOf(found));
+        return new SubscriptionProgress(
+                nextCursor, acknowledged, window.width(), List.copyOf(found));
     }
 
     /** Returns why the last read of a partition failed, or null. Thread-safe. */
@@ -216,8 +227,9 @@ public final class Subscription implements Feed {
     }
 
     /** Reads the log and calls the subscriber, on one thread at a time. */
-    private final class DeliveryPump extends CoalescingTask implements ReadySourceQueue.Listener {
+    private final class DeliveryPump extends CoalescingTask implements ReadyCursorQueue.Listener {
         private final boolean reportsCaughtUp;
+        private final CaughtUpCheck caughtUp = new CaughtUpCheck(guard, owner, resume);
         private final HeartbeatTimer heartbeat;
         @Published private volatile @Nullable Future<?> timer;
         private SubscriptionPositionsView positions;
@@ -234,10 +246,13 @@ public final class Subscription implements Feed {
         private int budget;
 
         /** The expired events that the current run may still skip. */
-        private SkipBudget skips = new SkipBudget();
+        private ScanSkipBudget skips = new ScanSkipBudget();
 
-        /** Whether any position has changed since the last caught-up notification. */
+        /** Whether any position has changed since the sources were last read to their ends. */
         private boolean moved = true;
+
+        /** Whether the subscriber has yet to be told that it has caught up. */
+        private boolean owesCaughtUp;
 
         /** Whether the subscriber needs a flush before it accepts more events. */
         private boolean full;
@@ -251,7 +266,7 @@ public final class Subscription implements Feed {
         /** Whether the subscriber is receiving an event, so a failure leaves a partial message. */
         private boolean isDelivering;
 
-        private @Nullable EventSource current;
+        private @Nullable EventReadCursor current;
 
         private boolean isInTask;
 
@@ -290,8 +305,11 @@ public final class Subscription implements Feed {
             if (ended.get() || !started) {
                 return;
             }
+            Failure cutOff = guard.cutOffFailure();
             try {
-                if (!tasks.isEmpty()) {
+                if (cutOff != null) {
+                    fail(cutOff); // even old events may have been erased
+                } else if (!tasks.isEmpty()) {
                     runTasks();
                 } else if (sources.size() > 0) {
                     read(this::deliver);
@@ -324,6 +342,7 @@ public final class Subscription implements Feed {
             readProblems.clear();
             resolvedSources = 0;
             moved = true;
+            caughtUp.invalidate();
             heartbeat.restart();
         }
 
@@ -335,7 +354,7 @@ public final class Subscription implements Feed {
 
         /** Tries to deliver an event that another thread read; returns true on success. */
         @Override
-        public boolean take(EventSource source, EventView event) {
+        public boolean take(EventReadCursor source, EventView event) {
             if (!tryEnter()) {
                 return false;
             }
@@ -355,7 +374,7 @@ public final class Subscription implements Feed {
                     && subscriber.isReady();
         }
 
-        private boolean deliver(EventSource source, EventView event) {
+        private boolean deliver(EventReadCursor source, EventView event) {
             try {
                 current = source;
                 windowClosed = false;
@@ -374,7 +393,7 @@ public final class Subscription implements Feed {
 
         private void deliver() throws IOException {
             budget = SLICE_EVENTS;
-            skips = new SkipBudget();
+            skips = new ScanSkipBudget();
             if (isRetryDue) {
                 unreadable.forEach(sources::queue);
                 unreadable.clear();
@@ -388,9 +407,7 @@ public final class Subscription implements Feed {
                     && !skips.isSpent()
                     && failure.get() == null
                     && tasks.isEmpty()) {
-                canContinue =
-                        subscriber.isReady()
-                                && (redeliver() || (!reportIfCaughtUp() && readNext()));
+                canContinue = step();
                 if (full) {
                     full = false;
                     subscriber.flush();
@@ -400,6 +417,25 @@ public final class Subscription implements Feed {
             if (canContinue) {
                 signal();
             }
+        }
+
+        /** Delivers from one source; returns false if nothing more can be delivered now. */
+        private boolean step() throws IOException {
+            if (!subscriber.isReady()) {
+                caughtUp.invalidate(); // the socket can stay full for any time
+                return false;
+            }
+            if (redeliver()) {
+                return true;
+            }
+            if (reportIfCaughtUp()) {
+                return false;
+            }
+            boolean isWindowOpen = readNext();
+            if (!isWindowOpen) {
+                caughtUp.invalidate(); // the acknowledgement can take any time
+            }
+            return isWindowOpen;
         }
 
         /**
@@ -414,7 +450,7 @@ public final class Subscription implements Feed {
                 if (isNextLoading() || !isRetryDue) {
                     return false;
                 }
-                EventSource source = sources.all().get(resolvedSources).source;
+                EventReadCursor source = sources.all().get(resolvedSources).source;
                 Failure reason = owner.offlineReason(source.partitionId());
                 if (reason != null) {
                     fail(reason); // it went offline while loading
@@ -444,7 +480,7 @@ public final class Subscription implements Feed {
                 budget -= hasProgressed ? SOURCE_COST : 0;
                 return hasProgressed;
             } catch (IOException e) {
-                if (isDelivering || e instanceof SharedThreads.InArchiveException) {
+                if (isDelivering || e instanceof ReaderPoolGuard.InArchiveException) {
                     throw e;
                 }
                 return false; // the subscriber tries again later
@@ -476,11 +512,16 @@ public final class Subscription implements Feed {
             if (!unreadable.isEmpty()) {
                 return true; // not caught up, but nothing is readable now
             }
-            if (moved && reportsCaughtUp) {
+            if (moved) {
+                moved = false;
+                owesCaughtUp = reportsCaughtUp;
+                subscriber.onReadToEnd(positions);
+            }
+            if (owesCaughtUp && caughtUp.tryConfirm(sources)) {
+                owesCaughtUp = false;
                 subscriber.onCaughtUp(positions);
                 heartbeat.onSent();
             }
-            moved = false;
             return true;
         }
 
@@ -493,7 +534,7 @@ public final class Subscription implements Feed {
                 return false;
             }
             budget -= SOURCE_COST;
-            EventSource source = watched.source;
+            EventReadCursor source = watched.source;
             current = source;
             windowClosed = false;
             if (outlivesFailures && (unreadable.contains(watched) || !isServed(source))) {
@@ -504,8 +545,8 @@ public final class Subscription implements Feed {
             try {
                 long before = source.position();
                 more = source.readToEnd(reader, skips, source.selecting(filter.query(), visitor));
-                moved |= source instanceof PartitionSource && source.position() != before;
-            } catch (SharedThreads.InArchiveException e) {
+                moved |= source instanceof PartitionReadCursor && source.position() != before;
+            } catch (ReaderPoolGuard.InArchiveException e) {
                 sources.queue(watched);
                 full = false; // the end of this run flushes
                 throw e;
@@ -525,7 +566,7 @@ public final class Subscription implements Feed {
             return !windowClosed;
         }
 
-        private boolean isServed(EventSource source) {
+        private boolean isServed(EventReadCursor source) {
             return owner.offlineReason(source.partitionId()) == null
                     && !owner.isLoading(source.partitionId());
         }
@@ -565,7 +606,7 @@ public final class Subscription implements Feed {
                 return;
             }
             int unheard = firstUnheard();
-            boolean isIsolated = unheard != Connectivity.COMPLETE;
+            boolean isIsolated = unheard != LeaderConnectivity.COMPLETE;
             if (heartbeat.isDue()) {
                 if (!isIsolated && resolvedSources == sources.size() && subscriber.isReady()) {
                     subscriber.onHeartbeat(positions);
@@ -583,9 +624,9 @@ public final class Subscription implements Feed {
         }
 
         private int firstUnheard() {
-            Connectivity connectivity = owner.connectivity();
+            LeaderConnectivity connectivity = owner.connectivity();
             return outlivesFailures && connectivity.hearsMajority()
-                    ? Connectivity.COMPLETE
+                    ? LeaderConnectivity.COMPLETE
                     : connectivity.firstUnheard(sources.partitionIds());
         }
 

@@ -15,7 +15,7 @@ interface SubscriptionContext {
     /** Returns the executor for reads that may block on cold storage. */
     Executor archiveThreads();
 
-    Connectivity connectivity();
+    LeaderConnectivity connectivity();
 
     long nanoTime();
 

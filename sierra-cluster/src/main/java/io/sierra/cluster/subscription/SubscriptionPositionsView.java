@@ -8,27 +8,27 @@ import java.util.stream.Stream;
 
 /** A live view of the positions of a subscription's sources, confined to its thread. */
 final class SubscriptionPositionsView implements Positions {
-    private final List<PartitionSource> partitions;
+    private final List<PartitionReadCursor> partitions;
 
     /**
      * Sources by stream id. An id under two partition keys is reported once, with the lower
      * position, because FROM MAP cannot express more and resuming from there loses no events.
      */
-    private final Map<StreamLookupKey, List<StreamSource>> streams = new LinkedHashMap<>();
+    private final Map<StreamLookupKey, List<StreamReadCursor>> streams = new LinkedHashMap<>();
 
-    SubscriptionPositionsView(List<? extends EventSource> sources) {
+    SubscriptionPositionsView(List<? extends EventReadCursor> sources) {
         partitions =
                 sources.stream()
-                        .filter(PartitionSource.class::isInstance)
-                        .map(PartitionSource.class::cast)
+                        .filter(PartitionReadCursor.class::isInstance)
+                        .map(PartitionReadCursor.class::cast)
                         .toList();
         sources.stream()
-                .filter(StreamSource.class::isInstance)
-                .map(StreamSource.class::cast)
+                .filter(StreamReadCursor.class::isInstance)
+                .map(StreamReadCursor.class::cast)
                 .forEach(this::addStream);
     }
 
-    private void addStream(StreamSource stream) {
+    private void addStream(StreamReadCursor stream) {
         StreamLookupKey name = StreamLookupKey.of(stream.streamId().utf8());
         streams.merge(
                 name,
@@ -43,19 +43,19 @@ final class SubscriptionPositionsView implements Positions {
 
     @Override
     public void forEachPartition(PartitionVisitor visitor) {
-        for (PartitionSource partition : partitions) {
+        for (PartitionReadCursor partition : partitions) {
             visitor.onPartition(partition.partitionId(), partition.position());
         }
     }
 
     @Override
     public void forEachStream(StreamVisitor visitor) {
-        for (List<StreamSource> stream : streams.values()) {
-            StreamSource slowest = stream.getFirst();
+        for (List<StreamReadCursor> stream : streams.values()) {
+            StreamReadCursor slowest = stream.getFirst();
             if (stream.size() > 1) {
                 slowest =
                         stream.stream()
-                                .min(Comparator.comparingLong(StreamSource::position))
+                                .min(Comparator.comparingLong(StreamReadCursor::position))
                                 .orElseThrow();
             }
             visitor.onStream(slowest.streamId().utf8(), slowest.position());

@@ -56,6 +56,11 @@ final class WatcherRegistry {
         bucketOf(partitionId).change(partition, () -> partition.remove(stream, watcher));
     }
 
+    /** See {@link PartitionEventNotifier#hasAnnounced}. */
+    boolean hasAnnounced(int partitionId, long watermark) {
+        return partitions.get(partitionId).hasAnnounced(watermark);
+    }
+
     /** Returns true if the partition or any of its streams has watchers. */
     boolean isWatched(int partitionId) {
         return partitions.get(partitionId).isWatched();

@@ -4,8 +4,9 @@ import org.jgroups.Message;
 import org.jgroups.util.MaxOneThreadPerSender;
 
 /**
- * Delivers {@link PeerLink} messages on the socket's reader thread. The receivers only queue them,
- * so a hand-over to another thread would double the cost.
+ * A JGroups policy that delivers the messages from other nodes ({@link PeerLink}) on the socket's
+ * reader thread. The receivers only queue them, so a hand-over to another thread would double the
+ * cost.
  */
 final class DirectDeliveryPolicy extends MaxOneThreadPerSender {
     @Override

@@ -1,6 +1,6 @@
 package io.sierra.cluster.transport;
 
-import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.config.ClusterOptions;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;

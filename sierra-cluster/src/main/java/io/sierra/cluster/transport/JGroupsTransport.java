@@ -1,8 +1,7 @@
 package io.sierra.cluster.transport;
 
-import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.transport.PeerLink.Hello;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +51,7 @@ public final class JGroupsTransport implements PeerTransport {
         IpAddress self = new IpAddress(reachable(options.address()), options.address().getPort());
         Path keys = options.keys();
         JGroupsStackBuilder protocols =
-                new JGroupsStackBuilder(self, keys == null ? null : ClusterKeys.load(keys));
+                new JGroupsStackBuilder(self, keys == null ? null : ClusterKeyFile.load(keys));
         try {
             Started starting = prepare(self, protocols, listener);
             starting.names().start();
@@ -103,7 +102,6 @@ public final class JGroupsTransport implements PeerTransport {
         }
     }
 
-    @Internal
     @Override
     public void select(int node, long incarnation) {
         Started current = started;

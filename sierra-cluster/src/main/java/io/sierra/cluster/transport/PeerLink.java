@@ -116,7 +116,7 @@ final class PeerLink {
     /** Sends or queues a message; returns false if the outbox is full. Thread-safe. */
     boolean offer(byte[] message) {
         boolean isTaken = outbox.offer(message);
-        if (isTaken && !SendRound.keeps(this)) {
+        if (isTaken && !PerThreadMessageBatch.keeps(this)) {
             push();
         }
         return isTaken;

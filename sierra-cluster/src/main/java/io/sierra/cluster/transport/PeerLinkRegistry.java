@@ -1,6 +1,6 @@
 package io.sierra.cluster.transport;
 
-import static io.sierra.cluster.partition.Terms.MAX_NODES;
+import static io.sierra.cluster.partition.ElectionTerms.MAX_NODES;
 
 import io.sierra.cluster.transport.PeerLink.Hello;
 import io.sierra.storage.concurrent.Published;
@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the link to each live process. The listener learns of a process once its handshake
- * arrives, and selects the process that represents each node.
+ * Tracks this node's link ({@link PeerLink}) to each other live server process. The registry's
+ * listener learns of a process once its handshake arrives, and selects the process that represents
+ * each node.
  *
  * <p>A link opens on the first contact, and closes once the process is outside the JGroups view and
  * is not heard either. A view needs agreement within timeouts, so starved nodes and nodes that

@@ -1,6 +1,5 @@
 package io.sierra.cluster.transport;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 
 /** Carries messages between nodes. A message may be lost, duplicated, reordered or minutes late. */
@@ -17,15 +16,7 @@ public interface PeerTransport extends AutoCloseable {
         void onMessage(int node, long incarnation, byte[] message);
 
         /** Called early when a node may be down. False alarms are possible. */
-        default void onSuspected(int node) {
-            onDoubt(node);
-        }
-
-        /**
-         * @deprecated Override {@link #onSuspected}, which calls this method by default.
-         */
-        @Deprecated
-        default void onDoubt(int node) {}
+        default void onSuspected(int node) {}
 
         /** Called when a process has left the group. The process may nevertheless be alive. */
         void onGone(int node, long incarnation);
@@ -41,7 +32,6 @@ public interface PeerTransport extends AutoCloseable {
      * Sends a node's messages to one of the processes that have its index. Until the first call,
      * the process that connected last receives the messages.
      */
-    @Internal
     default void select(int node, long incarnation) {}
 
     /**

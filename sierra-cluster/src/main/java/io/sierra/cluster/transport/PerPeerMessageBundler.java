@@ -150,7 +150,7 @@ final class PerPeerMessageBundler extends BaseBundler {
         }
 
         private void warnAboutHandshake(SSLException failure) {
-            String problem = ClusterKeys.explain(failure);
+            String problem = ClusterKeyFile.explain(failure);
             if (!problem.equals(lastProblem)) {
                 lastProblem = problem;
                 LOG.warn("cannot send to {}: {}: {}", destination, problem, failure.toString());

@@ -4,7 +4,8 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
 
 /**
- * Merges the views of nodes that started separately or were partitioned.
+ * A JGroups protocol that merges the membership views of nodes that started separately or were
+ * split by a network partition.
  *
  * <p>{@link MERGE3} waits for responses for only a tenth of its check interval, so with frequent
  * checks, slow nodes would never merge. This subclass makes the two times independent.

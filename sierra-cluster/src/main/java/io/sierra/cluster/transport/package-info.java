@@ -1,11 +1,10 @@
 /**
- * Messaging between nodes, behind {@link PeerTransport}. Only this package uses JGroups, for
- * discovery, failure detection and sockets; {@link JGroupsStackBuilder} builds its stack.
+ * Unreliable messaging between the nodes of a cluster. Start with the interface {@link
+ * PeerTransport}. Only this package uses JGroups, for discovery, failure detection and sockets;
+ * {@code JGroupsStackBuilder} builds its stack.
  *
- * <p>{@link PeerLinkRegistry} holds a {@link PeerLink} to each remote process. A link exchanges
- * handshakes, queues messages, and packs them into the frames that {@link PeerFrameWriter}
- * documents. Links use the sockets directly through {@link PeerTcpProtocol} and {@link
- * PeerConnectionServer}.
+ * <p>{@code PeerLinkRegistry} holds a {@code PeerLink} to each remote process. A link exchanges
+ * handshakes, queues messages, packs them into frames, and writes them directly to the socket.
  */
 @NullMarked
 package io.sierra.cluster.transport;

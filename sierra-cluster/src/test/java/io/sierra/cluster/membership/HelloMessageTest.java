@@ -15,39 +15,54 @@ import org.junit.jupiter.api.Test;
 
 final class HelloMessageTest {
     private static final UUID CLUSTER = new UUID(1, 2);
-    private static final Hello HELLO =
-            new Hello(
+    private static final Handshake HELLO =
+            new Handshake(
                     7,
                     CLUSTER,
                     /* isEmpty= */ false,
-                    new Hello.Layout(32, 1 << 20),
+                    new Handshake.Layout(32, 1 << 20),
                     new Wanted(5, 3),
                     new ClusterSize(4, 3, 2),
-                    new Resize(6, 5),
+                    new ResizeRequest(6, 5),
                     1_000,
-                    new Hello.Room(100, 400, true),
+                    new Handshake.Room(100, 400, true),
                     "a:1",
                     "b:2",
                     "c:3",
                     "1.2.3",
-                    new Protocol(9, 4),
-                    new Hello.Knowledge(Set.of("old", "new"), Set.of("old", "new"), Set.of("new")));
+                    new ProtocolVersionRange(9, 4),
+                    new Handshake.Knowledge(Set.of("old", "new"), Set.of("old", "new")));
 
     @Test
     void encodeAndDecode_roundTrip() throws IOException {
-        assertThat(Hello.decode(HELLO.encode())).isEqualTo(HELLO);
+        assertThat(Handshake.decode(HELLO.encode())).isEqualTo(HELLO);
     }
 
     @Test
-    void decode_protocol4_hasNoProposalsAndNoTlsAddress() throws IOException {
+    void decode_protocol4_hasNoTlsAddress() throws IOException {
         byte[] bytes = HELLO.encode();
-        int laterBytes = 2 * Short.BYTES + "new".length() + "c:3".length();
+        int laterBytes = 2 * Short.BYTES + "c:3".length();
 
-        Hello hello = Hello.decode(Arrays.copyOf(bytes, bytes.length - laterBytes));
+        Handshake hello = Handshake.decode(Arrays.copyOf(bytes, bytes.length - laterBytes));
 
         assertThat(hello.room().isFull()).isTrue();
-        assertThat(hello.knowledge().agreed()).containsExactlyInAnyOrder("old", "new");
+        assertThat(hello.knowledge().needed()).containsExactlyInAnyOrder("old", "new");
         assertThat(hello.tlsAddress()).isEmpty();
+    }
+
+    @Test
+    void handshakeWithProposedFeatures_isReadUpToItsTrailer() throws IOException {
+        byte[] own = HELLO.encode();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.write(own, 0, own.length - 2 * Short.BYTES - "c:3".length());
+            out.writeUTF("new");
+            out.writeUTF("c:3");
+            out.writeBytes("{}");
+        }
+
+        assertThat(Handshake.decode(bytes.toByteArray())).isEqualTo(HELLO);
+        assertThat(Handshake.trailerOf(bytes.toByteArray())).asString().isEqualTo("{}");
     }
 
     /** Encodes a handshake as protocol version 1 did. */
@@ -79,25 +94,22 @@ final class HelloMessageTest {
         }
     }
 
+    /** The rejection of such a node must name its version. */
     @Test
-    void decode_protocol1_usesItsCountsAsTheClusterSize() throws IOException {
-        Hello hello = Hello.decode(ofFirstVersion(CLUSTER));
-        assertThat(hello.wanted()).isEqualTo(new Wanted(3, 2));
-        assertThat(hello.size()).isEqualTo(new ClusterSize(1, 3, 2));
-        assertThat(hello.room().isScarce()).isFalse();
-        assertThat(hello.resize()).isEqualTo(Resize.NONE);
-        assertThat(hello.protocol()).isEqualTo(new Protocol(1, 1));
-        assertThat(hello.knowledge()).isEqualTo(Hello.Knowledge.UNREPORTED);
+    void decode_handshakeThatEndsAfterTheResize_hasVersionAndProtocol() throws IOException {
+        int countsToResizeBytes = 4 * Integer.BYTES + 3 * Long.BYTES;
+        int length = ofFirstVersion(CLUSTER).length + countsToResizeBytes;
 
-        Hello alone = Hello.decode(ofFirstVersion(new UUID(0, 0)));
-        assertThat(alone.clusterId()).isNull();
-        assertThat(alone.size()).isEqualTo(ClusterSize.NONE);
+        Handshake hello = Handshake.decode(Arrays.copyOf(HELLO.encode(), length));
+
+        assertThat(hello.version()).isEqualTo(HELLO.version());
+        assertThat(hello.protocol()).isEqualTo(HELLO.protocol());
     }
 
     @Test
     void diskSpace_isScarceAbove85PercentUsage() {
-        assertThat(new Hello.Room(150, 1_000).isScarce()).isFalse();
-        assertThat(new Hello.Room(149, 1_000).isScarce()).isTrue();
-        assertThat(new Hello.Room(0, 0).isScarce()).isFalse();
+        assertThat(new Handshake.Room(150, 1_000, /* isFull= */ false).isScarce()).isFalse();
+        assertThat(new Handshake.Room(149, 1_000, /* isFull= */ false).isScarce()).isTrue();
+        assertThat(new Handshake.Room(0, 0, /* isFull= */ false).isScarce()).isFalse();
     }
 }

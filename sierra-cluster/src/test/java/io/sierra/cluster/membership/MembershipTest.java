@@ -1,11 +1,10 @@
 package io.sierra.cluster.membership;
 
-import static io.sierra.storage.Features.REPLICAS;
-import static io.sierra.storage.Features.TAGS;
+import static io.sierra.storage.meta.FormatFeatures.REPLICAS;
+import static io.sierra.storage.meta.FormatFeatures.TAGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.partition.Member;
 import java.util.HashMap;
 import java.util.List;
@@ -20,28 +19,30 @@ import org.junit.jupiter.api.Test;
 
 /** Tests node 0's membership state. Each node's incarnation is 10 times its index. */
 final class MembershipTest {
+    private static final Handshake.Knowledge WITHOUT_TAGS =
+            new Handshake.Knowledge(Set.of(REPLICAS), Set.of());
     private static final String MISMATCH = "storage settings must match on all nodes, but its ";
     private static final UUID CLUSTER = new UUID(1, 2);
-    private static final Hello.Layout LAYOUT = new Hello.Layout(32, 1 << 20);
+    private static final Handshake.Layout LAYOUT = new Handshake.Layout(32, 1 << 20);
     private static final Wanted THREE = new Wanted(3, 3);
     private static final Wanted FIVE = new Wanted(5, 3);
     private static final ClusterSize OF_THREE = new ClusterSize(1, 3, 3);
     private static final ClusterSize OF_FIVE = new ClusterSize(2, 5, 3);
-    private static final Hello.Room EMPTY = new Hello.Room(900, 1_000);
-    private static final Hello.Room FULL = new Hello.Room(50, 1_000);
+    private static final Handshake.Room EMPTY = new Handshake.Room(900, 1_000, /* isFull= */ false);
+    private static final Handshake.Room FULL = new Handshake.Room(50, 1_000, /* isFull= */ false);
 
     private static Membership node(Wanted wanted, ClusterSize size) {
         return new Membership(
-                new Identity(0, 0, CLUSTER, false),
+                new NodeIdentity(0, 0, CLUSTER, false),
                 LAYOUT,
                 size,
-                Resize.NONE,
+                ResizeRequest.NONE,
                 wanted,
                 /* isEmpty= */ false);
     }
 
     private static void hear(
-            Membership membership, int node, long incarnation, Wanted wanted, Hello.Room room) {
+            Membership membership, int node, long incarnation, Wanted wanted, Handshake.Room room) {
         hear(membership, node, incarnation, wanted, room, ClusterSize.NONE);
     }
 
@@ -50,24 +51,30 @@ final class MembershipTest {
             int node,
             long incarnation,
             Wanted wanted,
-            Hello.Room room,
+            Handshake.Room room,
             ClusterSize size) {
         assertThat(
                         membership.onHello(
                                 node,
                                 1,
-                                hello(incarnation, wanted, room, size, Resize.NONE, Protocol.OWN)))
+                                hello(
+                                        incarnation,
+                                        wanted,
+                                        room,
+                                        size,
+                                        ResizeRequest.NONE,
+                                        ProtocolVersionRange.OWN)))
                 .isNull();
     }
 
-    private static Hello hello(
+    private static Handshake hello(
             long incarnation,
             Wanted wanted,
-            Hello.Room room,
+            Handshake.Room room,
             ClusterSize size,
-            Resize resize,
-            Protocol protocol) {
-        return new Hello(
+            ResizeRequest resize,
+            ProtocolVersionRange protocol) {
+        return new Handshake(
                 incarnation,
                 CLUSTER,
                 false,
@@ -82,10 +89,10 @@ final class MembershipTest {
                 "",
                 "9.9",
                 protocol,
-                Hello.Knowledge.UNREPORTED);
+                WITHOUT_TAGS);
     }
 
-    private static Hello with(Resize resize, Protocol protocol) {
+    private static Handshake with(ResizeRequest resize, ProtocolVersionRange protocol) {
         return hello(10, THREE, EMPTY, OF_THREE, resize, protocol);
     }
 
@@ -94,13 +101,13 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         hear(membership, 1, 1, THREE, EMPTY);
         hear(membership, 2, 2, THREE, EMPTY);
-        Map<Integer, List<Member>> voters = membership.targets(Map.of());
+        Map<Integer, List<Member>> voters = targets(membership, Map.of());
         assertThat(voters.get(0)).contains(new Member(2, 2));
 
         membership.onLostDisks(new LostDisks(Set.of(new Member(2, 2))));
 
         assertThat(membership.isMember(2)).isFalse();
-        assertThat(membership.targets(voters).get(0)).doesNotContain(new Member(2, 2));
+        assertThat(targets(membership, voters).get(0)).doesNotContain(new Member(2, 2));
     }
 
     @Test // rule M5 in replication.md
@@ -117,133 +124,108 @@ final class MembershipTest {
     }
 
     @Test
-    void commonProtocol_isThatOfTheOldestLiveNode() {
-        Membership membership = node(THREE, OF_THREE);
-        int own = Protocol.OWN.newest();
-        assertThat(membership.commonProtocol()).isEqualTo(own);
-
-        membership.onHello(1, 1, with(Resize.NONE, new Protocol(own + 1, 1)));
-        assertThat(membership.commonProtocol()).isEqualTo(own);
-        membership.onHello(2, 1, with(Resize.NONE, Protocol.FIRST));
-        assertThat(membership.commonProtocol()).isEqualTo(1);
-
-        membership.onGone(2, 1);
-        assertThat(membership.commonProtocol()).isEqualTo(own);
-    }
-
-    @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(15, 14))))
+        assertThat(
+                        membership.onHello(
+                                1, 1, with(ResizeRequest.NONE, new ProtocolVersionRange(16, 15))))
                 .isEqualTo(
-                        "no common cluster protocol: the other node runs version 9.9 with"
-                                + " protocols 14 to 15, but this node supports protocols 1 to 13."
-                                + " Upgrade the older node to an intermediate release first");
+                        "no common cluster protocol: the other node runs version 9.9 with protocols"
+                            + " 15 to 16, but this node supports protocols 13 to 14. Upgrade this"
+                            + " node");
         assertThat(membership.isMember(1)).isFalse();
 
-        assertThat(membership.onHello(1, 2, with(Resize.NONE, new Protocol(9, 2)))).isNull();
+        assertThat(
+                        membership.onHello(
+                                1, 2, with(ResizeRequest.NONE, new ProtocolVersionRange(12, 1))))
+                .endsWith(
+                        "Upgrade that node to 0.10.0 first, or stop all nodes and upgrade them"
+                                + " together");
+        assertThat(membership.isMember(1)).isFalse();
+
+        assertThat(
+                        membership.onHello(
+                                1, 3, with(ResizeRequest.NONE, new ProtocolVersionRange(13, 1))))
+                .isNull();
         assertThat(membership.isMember(1)).isTrue();
     }
 
-    private static Hello with(@Nullable UUID cluster, Hello.Knowledge knowledge) {
-        Protocol protocol = Protocol.ownWith(knowledge.needed());
-        return new Hello(
+    private static Handshake with(@Nullable UUID cluster, Handshake.Knowledge knowledge) {
+        return new Handshake(
                 10,
                 cluster,
                 false,
                 LAYOUT,
                 THREE,
                 OF_THREE,
-                Resize.NONE,
+                ResizeRequest.NONE,
                 0,
                 EMPTY,
                 "",
                 "",
                 "",
                 "9.9",
-                protocol,
+                ProtocolVersionRange.OWN,
                 knowledge);
     }
 
     @Test
     void onHello_withMissingOrUnknownFeature_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        var newer = new Hello.Knowledge(Set.of(REPLICAS, TAGS, "x"), Set.of(REPLICAS, "x"));
+        var newer = new Handshake.Knowledge(Set.of(REPLICAS, TAGS, "x"), Set.of(REPLICAS, "x"));
         assertThat(membership.onHello(1, 1, with(CLUSTER, newer)))
                 .contains("does not support (x): upgrade this node");
         assertThat(membership.isMember(1)).isFalse();
 
-        assertThat(membership.onHello(1, 2, with(CLUSTER, Hello.Knowledge.UNREPORTED))).isNull();
+        assertThat(membership.onHello(1, 2, with(CLUSTER, WITHOUT_TAGS))).isNull();
         assertThat(membership.isMember(1)).isTrue();
-        membership.onFeatures(Set.of(REPLICAS, TAGS), Set.of());
+        membership.onFeatures(Set.of(REPLICAS, TAGS));
         assertThat(membership.isMember(1)).isFalse();
-        assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNREPORTED)))
+        assertThat(membership.onHello(1, 3, with(CLUSTER, WITHOUT_TAGS)))
                 .isEqualTo(
                         "version 9.9 does not support features that this node's store uses (tags):"
                                 + " upgrade that node");
     }
 
-    /** An older release cannot read features, so only the protocol range can exclude it. */
-    @Test
-    void storeWithFeatures_announcesProtocolRangeThatExcludesOlderReleases() {
-        Protocol before = new Protocol(2, 1);
-        assertThat(Protocol.ownWith(Set.of(REPLICAS)).fits(before)).isTrue();
-        assertThat(Protocol.ownWith(Set.of(REPLICAS, TAGS)).fits(before)).isFalse();
-    }
-
     @Test
     void nodeJoiningExistingCluster_needsTheFeaturesOfItsMembers() {
         Membership membership = node(THREE, OF_THREE);
-        membership.onHello(1, 1, with(CLUSTER, Hello.Knowledge.UNREPORTED));
+        membership.onHello(1, 1, with(CLUSTER, WITHOUT_TAGS));
         assertThat(membership.featuresIn(CLUSTER)).containsExactly(REPLICAS);
 
-        var tagged = new Hello.Knowledge(Set.of(REPLICAS, TAGS), Set.of(REPLICAS, TAGS));
+        var tagged = new Handshake.Knowledge(Set.of(REPLICAS, TAGS), Set.of(REPLICAS, TAGS));
         membership.onHello(2, 1, with(CLUSTER, tagged));
         assertThat(membership.featuresIn(CLUSTER)).containsExactlyInAnyOrder(REPLICAS, TAGS);
     }
 
-    private static Hello of(@Nullable UUID cluster, boolean isEmpty, Hello.Layout layout) {
-        return new Hello(
+    private static Handshake of(@Nullable UUID cluster, boolean isEmpty, Handshake.Layout layout) {
+        return new Handshake(
                 10,
                 cluster,
                 isEmpty,
                 layout,
                 THREE,
                 OF_THREE,
-                Resize.NONE,
+                ResizeRequest.NONE,
                 0,
                 EMPTY,
                 "",
                 "",
                 "",
                 "9.9",
-                Protocol.OWN,
-                Hello.Knowledge.UNREPORTED);
-    }
-
-    @Test
-    void drill_rejectsAnEmptyNodeOfAnOlderRelease_untilThePromotion() {
-        Membership membership = node(THREE, OF_THREE);
-        membership.setDrill(true);
-
-        assertThat(membership.onHello(1, 1, of(CLUSTER, true, LAYOUT)))
-                .contains("restore drill", "upgrade that node");
-        assertThat(membership.isMember(1)).isFalse();
-        assertThat(membership.onHello(2, 1, of(CLUSTER, false, LAYOUT))).isNull();
-
-        membership.setDrill(false);
-        assertThat(membership.isMember(1)).isTrue();
+                ProtocolVersionRange.OWN,
+                WITHOUT_TAGS);
     }
 
     @Test
     void onHello_withDifferentLayout_namesTheDifferingSettings() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))
+        assertThat(membership.onHello(1, 1, of(null, true, new Handshake.Layout(32, 2 << 20))))
                 .startsWith(
                         MISMATCH
                                 + "segment.size_bytes is 2097152 instead of 1048576. A node"
                                 + " without");
-        assertThat(membership.onHello(2, 1, of(null, true, new Hello.Layout(64, 2 << 20))))
+        assertThat(membership.onHello(2, 1, of(null, true, new Handshake.Layout(64, 2 << 20))))
                 .startsWith(
                         MISMATCH
                                 + "partition.count is 64 instead of 32 and its"
@@ -254,10 +236,10 @@ final class MembershipTest {
 
     @Test
     void emptyNode_adoptsLayoutOfClusterOrFounder() {
-        Hello.Layout ofFirst = new Hello.Layout(16, 1 << 20);
-        Hello.Layout ofCluster = new Hello.Layout(64, 1 << 20);
+        Handshake.Layout ofFirst = new Handshake.Layout(16, 1 << 20);
+        Handshake.Layout ofCluster = new Handshake.Layout(64, 1 << 20);
         Membership membership = emptyNode(2, /* isEmpty= */ true);
-        membership.onHello(1, 1, of(null, true, new Hello.Layout(8, 1 << 20)));
+        membership.onHello(1, 1, of(null, true, new Handshake.Layout(8, 1 << 20)));
         assertThat(membership.layoutToTake()).isNull();
         membership.onHello(0, 1, of(null, true, ofFirst));
         assertThat(membership.layoutToTake()).isEqualTo(ofFirst);
@@ -273,10 +255,10 @@ final class MembershipTest {
 
     private static Membership emptyNode(int index, boolean isEmpty) {
         return new Membership(
-                new Identity(index, 0, /* clusterId= */ null, false),
+                new NodeIdentity(index, 0, /* clusterId= */ null, false),
                 LAYOUT,
                 ClusterSize.NONE,
-                Resize.NONE,
+                ResizeRequest.NONE,
                 THREE,
                 isEmpty);
     }
@@ -284,14 +266,14 @@ final class MembershipTest {
     @Test
     void latestResize_isTheNewestThatAnyMemberReports() {
         Membership membership = node(THREE, OF_THREE);
-        membership.onHello(1, 1, with(new Resize(2, 5), Protocol.OWN));
-        membership.onHello(2, 1, with(new Resize(1, 7), Protocol.OWN));
-        assertThat(membership.latestResize()).isEqualTo(new Resize(2, 5));
+        membership.onHello(1, 1, with(new ResizeRequest(2, 5), ProtocolVersionRange.OWN));
+        membership.onHello(2, 1, with(new ResizeRequest(1, 7), ProtocolVersionRange.OWN));
+        assertThat(membership.latestResize()).isEqualTo(new ResizeRequest(2, 5));
 
-        membership.onResize(new Resize(2, 5), FIVE);
+        membership.onResize(new ResizeRequest(2, 5), FIVE);
         assertThat(membership.wanted()).isEqualTo(FIVE);
-        membership.onHello(2, 1, with(new Resize(2, 6), Protocol.OWN));
-        assertThat(membership.latestResize()).isEqualTo(new Resize(2, 6));
+        membership.onHello(2, 1, with(new ResizeRequest(2, 6), ProtocolVersionRange.OWN));
+        assertThat(membership.latestResize()).isEqualTo(new ResizeRequest(2, 6));
     }
 
     @Test
@@ -351,7 +333,7 @@ final class MembershipTest {
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, node == 4 ? FULL : EMPTY);
         }
-        Map<Integer, List<Member>> targets = membership.targets(everywhere(members(0, 1, 2)));
+        Map<Integer, List<Member>> targets = targets(membership, everywhere(members(0, 1, 2)));
         targets.forEach((id, target) -> {
             assertThat(target).hasSize(3).doesNotContain(new Member(4, 40));
             assertThat(target.contains(new Member(3, 30))).isEqualTo(isPlaced(membership, id, 3));
@@ -365,7 +347,7 @@ final class MembershipTest {
         for (int node = 1; node < 5; node++) {
             hear(membership, node, node == 1 ? 99 : 10L * node, FIVE, node > 2 ? FULL : EMPTY);
         }
-        Map<Integer, List<Member>> targets = membership.targets(everywhere(members(0, 1, 2)));
+        Map<Integer, List<Member>> targets = targets(membership, everywhere(members(0, 1, 2)));
         targets.forEach((id, target) -> {
             assertThat(target).hasSize(3).doesNotContain(new Member(1, 10));
             if (isPlaced(membership, id, 1)) {
@@ -379,13 +361,13 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         hear(membership, 1, 10, THREE, EMPTY);
         hear(membership, 2, 20, THREE, EMPTY);
-        Identity founding = new Identity(0, 0, CLUSTER, /* isFounding= */ true);
+        NodeIdentity founding = new NodeIdentity(0, 0, CLUSTER, /* isFounding= */ true);
 
         membership.onIdentity(founding);
-        assertThat(membership.targets(everywhere(members(0))).values()).allMatch(List::isEmpty);
+        assertThat(targets(membership, everywhere(members(0))).values()).allMatch(List::isEmpty);
 
-        membership.onIdentity(new Identity(0, 0, CLUSTER, /* isFounding= */ false));
-        assertThat(membership.targets(everywhere(members(0))).values())
+        membership.onIdentity(new NodeIdentity(0, 0, CLUSTER, /* isFounding= */ false));
+        assertThat(targets(membership, everywhere(members(0))).values())
                 .allMatch(wanted -> wanted.size() == 3);
     }
 
@@ -397,7 +379,7 @@ final class MembershipTest {
         }
         membership.onGone(2, 1);
         membership.onGone(3, 1);
-        Map<Integer, List<Member>> targets = membership.targets(everywhere(members(0, 1, 2)));
+        Map<Integer, List<Member>> targets = targets(membership, everywhere(members(0, 1, 2)));
         targets.forEach((id, target) -> {
             assertThat(target).hasSize(3).doesNotContain(new Member(3, 30));
             assertThat(target.contains(new Member(4, 40))).isEqualTo(isPlaced(membership, id, 4));
@@ -405,5 +387,14 @@ final class MembershipTest {
                 assertThat(target).contains(new Member(2, 20));
             }
         });
+    }
+
+    private static Map<Integer, List<Member>> targets(
+            Membership membership, Map<Integer, List<Member>> voters) {
+        Map<Integer, List<Member>> targets = new HashMap<>();
+        for (int id = 0; id < LAYOUT.partitionCount(); id++) {
+            targets.put(id, membership.target(id, voters.getOrDefault(id, List.of())));
+        }
+        return targets;
     }
 }

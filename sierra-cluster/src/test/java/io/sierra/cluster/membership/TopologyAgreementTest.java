@@ -4,16 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.internal.NoLeaderException;
-import io.sierra.cluster.membership.internal.Topology;
-import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Future;
@@ -21,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 final class TopologyAgreementTest {
     private static final UUID CLUSTER = new UUID(1, 1);
-    private static final Hello.Layout LAYOUT = new Hello.Layout(8, 1 << 20);
+    private static final Handshake.Layout LAYOUT = new Handshake.Layout(8, 1 << 20);
     private static final List<List<Integer>> VOTERS = List.of(List.of(0, 1, 2), List.of(3, 4, 5));
 
     private final List<TestNode> nodes = new ArrayList<>();
@@ -31,18 +27,18 @@ final class TopologyAgreementTest {
                 throws IOException {
             Membership membership =
                     new Membership(
-                            new Identity(index, index, cluster, false),
+                            new NodeIdentity(index, index, cluster, false),
                             LAYOUT,
                             new ClusterSize(1, 6, 3),
-                            Resize.NONE,
+                            ResizeRequest.NONE,
                             new Wanted(6, 3),
                             false);
             return new TestNode(
                     membership, new TopologyAgreement(membership, device, zone), device);
         }
 
-        Hello hello(Protocol protocol) {
-            return new Hello(
+        Handshake hello() {
+            return new Handshake(
                     membership.identity().incarnation(),
                     CLUSTER,
                     false,
@@ -51,12 +47,12 @@ final class TopologyAgreementTest {
                     membership.size(),
                     membership.resize(),
                     0,
-                    new Hello.Room(0, 0),
+                    new Handshake.Room(0, 0, /* isFull= */ false),
                     "",
                     "",
                     "",
                     "",
-                    protocol,
+                    ProtocolVersionRange.OWN,
                     membership.knowledge());
         }
 
@@ -66,7 +62,7 @@ final class TopologyAgreementTest {
         }
 
         void update() {
-            Resize resize = membership.latestResize();
+            ResizeRequest resize = membership.latestResize();
             if (!resize.equals(membership.resize())) {
                 membership.onResize(resize, new Wanted(resize.nodeCount(), 3));
             }
@@ -105,8 +101,7 @@ final class TopologyAgreementTest {
                 if (!from.equals(to)) {
                     to.receive(
                             nodes.indexOf(from),
-                            from.agreement.encode(
-                                    from.hello(from.membership.protocol()), /* report= */ null));
+                            from.agreement.encode(from.hello(), NodeHealthReport.NONE));
                     to.update();
                 }
             }
@@ -146,10 +141,9 @@ final class TopologyAgreementTest {
         Device disk = nodes.getLast().device;
         Membership restarted = TestNode.start(5, "", CLUSTER, disk).membership;
         assertThat(restarted.latestResize().nodeCount()).isEqualTo(5);
-        assertThat(restarted.latestResize()).isGreaterThan(new Resize(1_000, 6));
+        assertThat(restarted.latestResize()).isGreaterThan(new ResizeRequest(1_000, 6));
         assertThat(restarted.topology().nodesAt(4)).containsExactly(0, 1, 3, 4);
         assertThat(restarted.topology().nodesAt(6)).containsExactly(0, 1, 2, 3, 4, 5);
-        assertThat(restarted.protocol().fits(new Protocol(7, 1))).isFalse();
         assertThat(TestNode.start(5, "", new UUID(2, 2), disk).membership.topology())
                 .isEqualTo(Topology.NONE);
     }
@@ -217,9 +211,6 @@ final class TopologyAgreementTest {
                 .hasMessageContaining("one of [0, 1, 2, 3, 4, 5]");
         assertThatThrownBy(() -> first.agreement.planRemoval(5, 6, VOTERS, _ -> true))
                 .hasMessageContaining("at least 6 nodes");
-        first.receive(4, nodes.get(4).hello(new Protocol(7, 1)).encode());
-        assertThatThrownBy(() -> first.agreement.planRemoval(5, 2, VOTERS, _ -> true))
-                .hasMessageContaining("upgrade the nodes [4]");
     }
 
     @Test
@@ -233,7 +224,7 @@ final class TopologyAgreementTest {
                             .map(node -> new Member(node, node))
                             .toList();
 
-            List<Member> target = membership.targets(Map.of(id, voters)).get(id);
+            List<Member> target = membership.target(id, voters);
 
             assertThat(target)
                     .extracting(member -> member.node() % 3)

@@ -2,8 +2,7 @@ package io.sierra.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.membership.internal.Topology;
-import io.sierra.cluster.membership.internal.Topology.Step;
+import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
 import java.util.ArrayList;
@@ -31,7 +30,7 @@ final class ZonePlacementTest {
     }
 
     private static List<List<Integer>> table(int partitions, List<Step> steps) {
-        Placement placement = Placement.of(partitions, new Topology(1, 0, steps));
+        ReplicaPlacement placement = ReplicaPlacement.of(partitions, new Topology(1, 0, steps));
         return IntStream.range(0, partitions).mapToObj(placement::replicasOf).toList();
     }
 

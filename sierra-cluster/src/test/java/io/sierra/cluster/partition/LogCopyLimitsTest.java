@@ -10,7 +10,7 @@ final class LogCopyLimitsTest {
 
     @Test
     void logCopy_isThrottledToTheRateLimit() {
-        CopyRateLimit limits = new CopyRateLimit(BYTES_PER_SECOND);
+        LogCopyRateLimiter limits = new LogCopyRateLimiter(BYTES_PER_SECOND);
         long start = -5_000; // a monotonic clock may be negative
         long bytes = 0;
         for (long now = start; now < start + 10_000; ) {
@@ -22,21 +22,21 @@ final class LogCopyLimitsTest {
 
     @Test
     void logCopy_afterIdlePeriod_cannotBurst() {
-        CopyRateLimit limits = new CopyRateLimit(BYTES_PER_SECOND);
+        LogCopyRateLimiter limits = new LogCopyRateLimiter(BYTES_PER_SECOND);
         assertThat(limits.sent(0, MESSAGE_BYTES)).isZero();
         assertThat(limits.sent(60_000, BYTES_PER_SECOND)).isEqualTo(61_000);
     }
 
     @Test
     void defaultRates_favorMissingReplicas() {
-        CopyLimits limits = CopyLimits.withDefaultRates(1).ofBucket(0);
+        LogCopyThrottle limits = LogCopyThrottle.withDefaultRates(1).ofBucket(0);
         assertThat(limits.rate(/* lacksReplica= */ false).sent(0, 128 << 20)).isEqualTo(8_000);
         assertThat(limits.rate(/* lacksReplica= */ true).sent(0, 128 << 20)).isEqualTo(1_000);
     }
 
     @Test
     void configuredRate_limitsAllCopiesTogether() {
-        CopyLimits node = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyThrottle node = new LogCopyThrottle(1, BYTES_PER_SECOND);
         assertThat(node.ofBucket(0).rate(/* lacksReplica= */ false).sent(0, BYTES_PER_SECOND))
                 .isEqualTo(1_000);
         assertThat(node.ofBucket(1).rate(/* lacksReplica= */ true).sent(0, BYTES_PER_SECOND))
@@ -45,7 +45,7 @@ final class LogCopyLimitsTest {
 
     @Test
     void whenAllPermitsAreInUse_onlyShortLogsMayBeCopied() {
-        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyThrottle limits = new LogCopyThrottle(1, BYTES_PER_SECOND);
         LogCopyPermit first = new LogCopyPermit(limits);
         LogCopyPermit second = new LogCopyPermit(limits);
         LogCopyPermit shortOne = new LogCopyPermit(limits);
@@ -62,7 +62,7 @@ final class LogCopyLimitsTest {
     /** A copy to a stuck node must not block log copies to other nodes. */
     @Test
     void stalledLogCopy_releasesItsPermit() {
-        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyThrottle limits = new LogCopyThrottle(1, BYTES_PER_SECOND);
         LogCopyPermit stuck = new LogCopyPermit(limits);
         LogCopyPermit other = new LogCopyPermit(limits);
         assertThat(stuck.take(0, /* isShort= */ false, 0)).isTrue();
@@ -77,7 +77,7 @@ final class LogCopyLimitsTest {
 
     @Test
     void partitionsOfOneBucket_shareAPermit() {
-        CopyLimits node = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyThrottle node = new LogCopyThrottle(1, BYTES_PER_SECOND);
         LogCopyPermit first = new LogCopyPermit(node.ofBucket(0));
         LogCopyPermit waiting = new LogCopyPermit(node.ofBucket(0));
         LogCopyPermit other = new LogCopyPermit(node.ofBucket(1));
@@ -93,9 +93,13 @@ final class LogCopyLimitsTest {
 
     @Test
     void copyThatIsAhead_waitsUntilTheSlowestAdvancesOrStalls() {
-        LogCopySynchronizer synchronizer = new LogCopySynchronizer();
-        var slow = new LeaderState.MemberProgress(new Member(1, 1), 1, new Message.Round(0, 0));
-        var fast = new LeaderState.MemberProgress(new Member(2, 1), 1, new Message.Round(0, 0));
+        LogCopyPacer synchronizer = new LogCopyPacer();
+        var slow =
+                new LeaderState.MemberProgress(
+                        new Member(1, 1), 1, new ReplicationMessage.Round(0, 0));
+        var fast =
+                new LeaderState.MemberProgress(
+                        new Member(2, 1), 1, new ReplicationMessage.Round(0, 0));
         assertThat(synchronizer.mustWait(slow, 0, 0)).isFalse();
         assertThat(synchronizer.mustWait(fast, 1, 0)).isFalse();
         assertThat(synchronizer.mustWait(fast, 2, 0)).isTrue();

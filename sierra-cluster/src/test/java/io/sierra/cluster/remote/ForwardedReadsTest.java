@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.remote.OfflineReplicas.Route;
-import io.sierra.cluster.replica.PartitionTable;
-import io.sierra.cluster.replica.PartitionView;
+import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
+import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -15,10 +15,10 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.ElsewhereException;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.WouldBlockException;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class ForwardedReadsTest {
 
     @TempDir Path directory;
     private final List<EventStore> stores = new ArrayList<>();
-    private final List<RemotePartitions> nodes = new ArrayList<>();
+    private final List<RemoteReadManager> nodes = new ArrayList<>();
     private final List<EventId> ids = new ArrayList<>();
     private volatile boolean isOffline;
     private volatile boolean losesNextMessage;
@@ -69,20 +69,22 @@ final class ForwardedReadsTest {
         EventStore store = EventStore.open(directory.resolve("node" + node), OPTIONS);
         stores.add(store);
         List<Member> voters = List.of(new Member(0, 1), new Member(1, 1));
-        PartitionTable table = new PartitionTable(2);
-        table.setView(0, new PartitionView(null, 1, 1, 1, 1, voters, 1));
+        ReplicaStateTable table = new ReplicaStateTable(2);
+        table.setView(
+                0,
+                new ReplicaStateSnapshot(
+                        null, 1, 1, 1, 1, voters, 1, /* lag= */ 0, /* conflict= */ null));
         table.setView(1, table.viewOf(0));
         nodes.add(
-                new RemotePartitions(
+                new RemoteReadManager(
                         voters.get(node),
                         OPTIONS.partitioning(),
                         table,
-                        store.reader(),
+                        store.engine().reader(),
                         id ->
                                 isOffline && node == 0 && id == PARTITION
                                         ? new Failure.PartitionFailed(id, "a bad sector")
-                                        : store.failureOf(id),
-                        store::eraseStatus,
+                                        : store.engine().failureOf(id),
                         (to, message) -> {
                             if (losesNextMessage) {
                                 losesNextMessage = false;
@@ -96,7 +98,7 @@ final class ForwardedReadsTest {
 
     @AfterEach
     void close() throws IOException {
-        nodes.forEach(RemotePartitions::close);
+        nodes.forEach(RemoteReadManager::close);
         for (EventStore store : stores) {
             store.close();
         }
@@ -132,7 +134,7 @@ final class ForwardedReadsTest {
         return nodes.getFirst().reader();
     }
 
-    private KnownPartitions known() {
+    private PartitionMetadataCache known() {
         return nodes.getFirst().known();
     }
 
@@ -159,7 +161,7 @@ final class ForwardedReadsTest {
         corrupt(0, 2);
 
         assertThatThrownBy(() -> scan(reader().nearby(), ALL, 9))
-                .isInstanceOf(ElsewhereException.class);
+                .isInstanceOf(WouldBlockException.class);
         for (int count = 1; count <= 5; count++) {
             assertThat(scan(reader(), ALL, count))
                     .isEqualTo(LongStream.range(0, count).boxed().toList());
@@ -180,7 +182,9 @@ final class ForwardedReadsTest {
 
     @Test
     void fileThatColdStorageLacks_isReadFromAnotherReplica() throws IOException {
-        String result = ReadFallback.after(new UnreachableException("no such file"), _ -> "remote");
+        String result =
+                RemoteReadFallback.after(
+                        new StorageUnavailableException("no such file"), _ -> "remote");
 
         assertThat(result).isEqualTo("remote");
     }
@@ -212,7 +216,8 @@ final class ForwardedReadsTest {
         for (int version = 5; version < 11; version++) {
             ids.add(append(1, version, null));
         }
-        assertThat(new ReplicaEndSearch(nodes.getFirst()).raiseEndFrom(1, PARTITION)).isTrue();
+        assertThat(new RemoteCommitPositionFinder(nodes.getFirst()).raiseEndFrom(1, PARTITION))
+                .isTrue();
         assertThat(scan(reader(), ALL, 99)).hasSize(11);
         assertThat(known().isHere(PARTITION)).isTrue();
 
@@ -239,7 +244,7 @@ final class ForwardedReadsTest {
         List<Integer> advanced = new ArrayList<>();
         nodes.getFirst()
                 .listen(
-                        new RemotePartitions.Listener() {
+                        new RemoteReadManager.Listener() {
                             @Override
                             public void onEnd(int partitionId) {
                                 advanced.add(partitionId);
@@ -257,8 +262,8 @@ final class ForwardedReadsTest {
     @Test
     void searchWithoutMatch_succeedsWhileEachNodeHasAnotherPartitionOffline() throws IOException {
         assertThat(routeAt(0)).isEqualTo(Route.ONLINE);
-        stores.get(0).reportDamage(PARTITION, "a bad sector");
-        stores.get(1).reportDamage(1 - PARTITION, "a bad sector");
+        stores.get(0).engine().reportDamage(PARTITION, "a bad sector");
+        stores.get(1).engine().reportDamage(1 - PARTITION, "a bad sector");
 
         long[] ends = reader().watermarks(OPTIONS.partitioning());
         assertThat(reader().hasStream(StreamId.of("absent"), ends)).isFalse();

@@ -2,7 +2,6 @@ package io.sierra.cluster.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.remote.ReadRequest.StreamProperty;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
@@ -14,8 +13,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -24,7 +23,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,8 +39,6 @@ final class ReadRequestTest {
                 List.of(PART, new ReadRequest.PartitionBound(70, 0));
         ScanRange search = new ScanRange(1, 9, true, new EventSelection(3, 4).containing("客户"));
         return Stream.of(
-                new ReadRequest.OldScanStream(PART, STREAM, STREAM.defaultPartitionKey(), 3, 4, 5),
-                new ReadRequest.OldScanPartition(PART, 0, Long.MAX_VALUE, Long.MAX_VALUE),
                 new ReadRequest.StreamEvents(
                         PART, STREAM, STREAM.defaultPartitionKey(), new ScanRange(1, 9, true), 5),
                 new ReadRequest.PartitionEvents(
@@ -54,7 +50,7 @@ final class ReadRequestTest {
                 new ReadRequest.FindEvent(parts, new EventId(-1, 2)),
                 new ReadRequest.FindStream(parts, STREAM),
                 new ReadRequest.ListStreams(
-                        parts, new StreamRange(new byte[] {1}, STREAM.utf8()), 1_000),
+                        parts, new StreamNameRange(new byte[] {1}, STREAM.utf8()), 1_000),
                 new ReadRequest.CountEvents(parts, EventGrouping.DAY));
     }
 
@@ -87,7 +83,7 @@ final class ReadRequestTest {
                         new ListedStream(STREAM, STREAM.defaultPartitionKey(), 65_535, 0, -1),
                         new ListedStream(StreamId.of("z"), STREAM.defaultPartitionKey(), 0, 7, 8));
         for (Optional<StreamId> end : List.of(Optional.<StreamId>empty(), Optional.of(STREAM))) {
-            StreamPage page = new StreamPage(streams, end);
+            StreamListPage page = new StreamListPage(streams, end);
             MessageWriter out = new MessageWriter(1);
             StreamPageCodec.write(page, out);
 
@@ -150,10 +146,6 @@ final class ReadRequestTest {
         ReadRequest.PartitionBound five = new ReadRequest.PartitionBound(5, 300);
         List<ReadRequest.PartitionBound> parts = List.of(five);
 
-        assertThat(hex(new ReadRequest.OldScanStream(five, stream, key, 6, 7, 8)::write))
-                .isEqualTo("01" + part + "0173" + id + "060708");
-        assertThat(hex(new ReadRequest.OldScanPartition(five, 6, 7, 8)::write))
-                .isEqualTo("02" + part + "060708");
         assertThat(
                         hex(
                                 new ReadRequest.StreamLookup(
@@ -171,9 +163,8 @@ final class ReadRequestTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"LAST_VERSION, 03,", "GENERATION_START, 18, LIVES", "TRIM_HISTORY, 1a, TRIM_TIMES"})
-    void streamLookup_hasTheReleasedCodeAndCapability(
-            StreamProperty property, String code, @Nullable Capability needs) {
+    @CsvSource({"LAST_VERSION, 03", "GENERATION_START, 18", "TRIM_HISTORY, 1a"})
+    void streamLookup_hasTheReleasedCode(StreamProperty property, String code) {
         ReadRequest request =
                 new ReadRequest.StreamLookup(
                         property,
@@ -185,7 +176,6 @@ final class ReadRequestTest {
         assertThat(hex(request::write)).isEqualTo(bytes);
         assertThat(ReadRequest.read(new MessageReader(HexFormat.of().parseHex(bytes))))
                 .isEqualTo(request);
-        assertThat(request.needs()).isEqualTo(needs);
     }
 
     @Test

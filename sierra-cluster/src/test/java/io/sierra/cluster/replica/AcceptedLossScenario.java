@@ -2,18 +2,20 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.backup.BackupListener;
+import io.sierra.backup.repair.RepairExecutor;
+import io.sierra.backup.repair.RepairPlan;
+import io.sierra.backup.repair.RepairPlanner;
+import io.sierra.backup.restore.RestoreSettings;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.storage.StoredEvent;
-import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.internal.FrameLayout;
-import io.sierra.storage.repair.RepairPlan;
-import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
@@ -93,7 +95,7 @@ final class AcceptedLossScenario {
      * Describes a replica that neither follows the leader nor reports a conflict without events.
      */
     @Nullable String unreportedAt(SimulatedServer copy) {
-        PartitionView view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
+        ReplicaStateSnapshot view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
         Conflict conflict = view.conflict();
         boolean isSettled =
                 conflict == null
@@ -141,8 +143,10 @@ final class AcceptedLossScenario {
             if (!plan.lost().isEmpty()) {
                 throw violation("node %d cannot accept %s", server.index(), plan.lost());
             }
-            IdFile.LOSS.create(disk);
-            var _ = RepairRun.carryOut(files, plan, NOW, _ -> {});
+            HistoryIdFile.LOSS.create(disk);
+            var _ =
+                    RepairExecutor.carryOut(
+                            files, plan, NOW, RestoreSettings.DEFAULT, BackupListener.NONE);
         }
         server.disk().setBack(disk.copy());
     }
@@ -171,7 +175,7 @@ final class AcceptedLossScenario {
                 if ((frame.kind().hasEvents()
                                 || (losesHeader && frame.kind() == FrameKind.TERM_START))
                         && frame.partitionId() == partitionId
-                        && Erasure.in(frame) == null // the simulation has no remote reads (L8)
+                        && Tombstone.in(frame) == null // the simulation has no remote reads (L8)
                         && frame.firstSequence() >= from
                         && frame.endSequence() <= end) {
                     offsets.add(frame.fileOffset() + (losesHeader ? 0 : FrameLayout.HEADER_LENGTH));
@@ -206,7 +210,7 @@ final class AcceptedLossScenario {
     /** Requires that no replica reports a conflict, and that each store is consistent. */
     void verify(List<SimulatedServer> copies) throws IOException {
         for (SimulatedServer copy : copies) {
-            PartitionView view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
+            ReplicaStateSnapshot view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
             try (StoreFiles files = StoreFiles.open(copy.disk().copy())) {
                 RepairPlan plan =
                         RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});

@@ -2,13 +2,13 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class AdaptiveTimeoutsTest {
-    private final AdaptiveTimeouts timeouts = new AdaptiveTimeouts(Times.DEFAULT, 0);
+    private final AdaptiveTimeouts timeouts = new AdaptiveTimeouts(ReplicationTimeouts.DEFAULT, 0);
     private long now;
 
     /** Returns the factor after each period, given the round trip in that period. */
@@ -18,7 +18,7 @@ final class AdaptiveTimeoutsTest {
                     timeouts.onRoundTrip(millis);
                     now += 500;
                     var _ = timeouts.update(now);
-                    return timeouts.times().election() / Times.DEFAULT.election();
+                    return timeouts.times().election() / ReplicationTimeouts.DEFAULT.election();
                 })
                 .toList();
     }

@@ -3,20 +3,20 @@ package io.sierra.cluster.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.agent.BucketAgent;
+import io.sierra.storage.agent.SyncPolicy;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -48,8 +48,8 @@ final class AppendCostTest {
 
     @TempDir Path directory;
 
-    private final List<EventStore> stores = new ArrayList<>();
-    private final List<Replicas> nodes = new ArrayList<>();
+    private final List<StoreEngine> stores = new ArrayList<>();
+    private final List<ReplicaManager> nodes = new ArrayList<>();
     private long now;
     private int messages;
     private int appended;
@@ -70,17 +70,18 @@ final class AppendCostTest {
 
     @AfterEach
     void close() throws IOException {
-        for (EventStore store : stores) {
+        for (StoreEngine store : stores) {
             store.close();
         }
     }
 
     @Test
     void batchOnOneNode_takesOneSync() throws IOException {
-        EventStore store =
-                EventStore.open(
+        StoreEngine store =
+                StoreEngine.open(
                         FileDevice.open(directory),
-                        TestOptions.smallSegments(PARTITIONS, 1).withSegmentSizeBytes(4 << 20));
+                        TestOptions.smallSegments(PARTITIONS, 1).withSegmentSizeBytes(4 << 20),
+                        InstantSource.system());
         stores.add(store);
         BucketAgent agent =
                 new BucketAgent(
@@ -113,12 +114,13 @@ final class AppendCostTest {
 
     private void formCluster() throws IOException {
         for (Member member : MEMBERS) {
-            EventStore store =
-                    EventStore.openReplica(
+            StoreEngine store =
+                    StoreEngine.openReplica(
                             FileDevice.open(directory.resolve("node" + member.node())),
-                            TestOptions.smallSegments(PARTITIONS, 1).withSegmentSizeBytes(4 << 20));
+                            TestOptions.smallSegments(PARTITIONS, 1).withSegmentSizeBytes(4 << 20),
+                            InstantSource.system());
             stores.add(store);
-            PeerLinks links =
+            ReplicationSender links =
                     (to, bytes) -> {
                         messages++;
                         nodes.get(to).onMessages(member.node(), ByteBuffer.wrap(bytes));
@@ -127,16 +129,16 @@ final class AppendCostTest {
                     new ReplicaContext(
                             member,
                             links,
-                            new PartitionTable(PARTITIONS),
+                            new ReplicaStateTable(PARTITIONS),
                             _ -> {},
                             _ -> {},
                             InstantSource.system(),
                             new Random(member.node()),
-                            new ReplicaLimits(1 << 20, 1 << 20, 1 << 20),
-                            CopyLimits.NONE,
-                            Times.DEFAULT);
+                            new ReplicaMemoryLimits(1 << 20, 1 << 20, 1 << 20),
+                            LogCopyThrottle.NONE,
+                            ReplicationTimeouts.DEFAULT);
             nodes.add(
-                    new Replicas(
+                    new ReplicaManager(
                             store.partitioning(),
                             store.buckets(),
                             /* threads= */ 1,
@@ -158,7 +160,7 @@ final class AppendCostTest {
     private void runUntilIdle() {
         for (int work = 1; work > 0; ) {
             work = 0;
-            for (Replicas node : nodes) {
+            for (ReplicaManager node : nodes) {
                 work += node.agents().getFirst().doWork(now);
             }
         }

@@ -6,8 +6,8 @@ import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.check.Finding;
-import io.sierra.storage.clone.internal.CloneDirectory;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.clone.CloneStagingDirectory;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -126,11 +126,11 @@ final class CloneScenario {
     static void verify(SimulatedServer server) {
         try {
             MemoryDevice disk = server.disk().copy();
-            Collection<Finding> findings = CheckFindingRecorder.ofVerify(disk).findings;
+            Collection<StoreCheckFinding> findings = CheckFindingRecorder.ofVerify(disk).findings;
             if (!findings.isEmpty()) {
                 throw violation("node %d has %s", server.index(), findings);
             }
-            if (new CloneDirectory(disk).exists()) {
+            if (new CloneStagingDirectory(disk).exists()) {
                 throw violation("node %d still has a clone directory", server.index());
             }
         } catch (IOException e) {

@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.node.MembershipSimulation;
 import io.sierra.cluster.sim.ReplicationSimulation;
-import io.sierra.cluster.writers.MembershipSimulation;
 import io.sierra.storage.Simulation;
 import io.sierra.storage.SimulationLauncher;
 import io.sierra.storage.SimulationTrace;

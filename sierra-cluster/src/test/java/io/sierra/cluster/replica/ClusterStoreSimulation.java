@@ -5,8 +5,8 @@ import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Membership;
-import io.sierra.cluster.membership.Placement;
-import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.ReplicaPlacement;
+import io.sierra.cluster.membership.Topology;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.sim.SimulatedNetworkTopology;
 import io.sierra.storage.DiskContentSearcher;
@@ -82,7 +82,7 @@ final class ClusterStoreSimulation {
 
     private final boolean isScaledOut;
     private final boolean hasLosses;
-    private Placement placement;
+    private ReplicaPlacement placement;
     private boolean isQuiet;
     private boolean hasLostDisk;
 
@@ -440,8 +440,8 @@ final class ClusterStoreSimulation {
         losses.verify(copies);
     }
 
-    private Placement placement() {
-        return Placement.of(
+    private ReplicaPlacement placement() {
+        return ReplicaPlacement.of(
                 world.partitioning().partitionCount(),
                 wanted.nodeCount(),
                 wanted.replicationFactor());

@@ -2,7 +2,7 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.writers.MembershipSimulation;
+import io.sierra.cluster.node.MembershipSimulation;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;

@@ -2,9 +2,9 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Member;
 import io.sierra.protocol.id.EventId;
-import io.sierra.storage.EventStore;
 import io.sierra.storage.StoredEvent;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.erase.Tombstone;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ final class CommittedEventsModel {
     private final Map<String, Long> versions = new HashMap<>();
 
     /** All tombstones that clients have sent, stored or not, by event id. */
-    private final Map<EventId, Erasure> tombstones = new HashMap<>();
+    private final Map<EventId, Tombstone> tombstones = new HashMap<>();
 
     /** Ids of the events that committed tombstones have trimmed. */
     private final Set<EventId> expired = new HashSet<>();
@@ -57,7 +57,7 @@ final class CommittedEventsModel {
      * @param from exclusive end of the sequences already checked for this node
      * @return the node's current watermark
      */
-    long show(Member node, EventStore store, int partitionId, long from) throws IOException {
+    long show(Member node, StoreEngine store, int partitionId, long from) throws IOException {
         long end = store.reader().watermark(partitionId);
         if (end < from) {
             throw violation(
@@ -136,7 +136,7 @@ final class CommittedEventsModel {
     }
 
     /** Records a tombstone that a client is about to append. */
-    void onTombstone(EventId id, Erasure tombstone) {
+    void onTombstone(EventId id, Tombstone tombstone) {
         tombstones.put(id, tombstone);
     }
 
@@ -145,7 +145,7 @@ final class CommittedEventsModel {
         return isNamed(event, end, _ -> true);
     }
 
-    private boolean isNamed(StoredEvent event, long end, Predicate<Erasure> kind) {
+    private boolean isNamed(StoredEvent event, long end, Predicate<Tombstone> kind) {
         return !tombstones.isEmpty()
                 && partitions.get(event.partitionId()).stream()
                         .limit(end)
@@ -191,7 +191,7 @@ final class CommittedEventsModel {
             }
             return;
         }
-        Erasure tombstone = tombstones.get(event.id());
+        Tombstone tombstone = tombstones.get(event.id());
         if (tombstone != null && tombstone.expiry() != null) {
             events.stream()
                     .filter(older ->

@@ -3,20 +3,20 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 
 import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.check.Finding;
-import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -153,7 +153,7 @@ final class CorruptionScenario {
     /** Omits the originals of carried entries, which compaction may overwrite at any time. */
     private static Set<EntryId> intactEntries(MemoryDevice disk, int bucketId) throws IOException {
         Set<EntryId> entries = new HashSet<>();
-        UUID storeId = MetaFile.read(disk).storeId();
+        UUID storeId = StoreMetadata.read(disk).storeId();
         for (String name : disk.list(SegmentId.segmentsDirectory(bucketId))) {
             SegmentId segment =
                     new SegmentId(bucketId, SegmentId.numberOf(name), SegmentId.saltOf(storeId));
@@ -164,7 +164,7 @@ final class CorruptionScenario {
             try (FrameWalk frames = walk(disk, segment)) {
                 FrameReader frame = frames.frame();
                 while (frames.nextValid()) {
-                    Checkpoint.Position last =
+                    SegmentCheckpoint.Position last =
                             end == null ? null : end.positionOf(frame.partitionId());
                     if (frame.kind().isLogEntry()
                             && (last == null
@@ -184,14 +184,14 @@ final class CorruptionScenario {
 
     private static FrameWalk walk(MemoryDevice disk, SegmentId segment) throws IOException {
         return FrameWalk.upTo(
-                new FrameSearch(segment, disk.openForReading(segment.dataFile())),
+                new ValidFrameFinder(segment, disk.openForReading(segment.dataFile())),
                 FrameWalk.UNKNOWN_END);
     }
 
     /** Has every segment checked, as the scrub eventually does. */
     void suspectAll() {
         for (SimulatedServer server : servers) {
-            EventStore store = Objects.requireNonNull(server.process()).store();
+            StoreEngine store = Objects.requireNonNull(server.process()).store();
             for (Bucket bucket : store.buckets()) {
                 IntStream.range(0, bucket.store().segments())
                         .forEach(number -> store.healer().suspect(bucket.bucketId(), number));
@@ -224,7 +224,7 @@ final class CorruptionScenario {
     /** Requires that {@code verify} finds nothing on any node. */
     void verify() throws IOException {
         for (SimulatedServer server : servers) {
-            Collection<Finding> findings =
+            Collection<StoreCheckFinding> findings =
                     CheckFindingRecorder.ofVerify(server.disk().copy()).findings;
             if (!findings.isEmpty()) {
                 throw violation("node %d has %s", server.index(), findings);

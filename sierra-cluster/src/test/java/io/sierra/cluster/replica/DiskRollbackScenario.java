@@ -3,10 +3,10 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.storage.EventStore;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.storage.StoredEvent;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ final class DiskRollbackScenario {
                 servers.stream().map(SimulatedServer::process).filter(Objects::nonNull).toList();
         for (SimulatedProcess leader : running) {
             for (int id = 0; id < world.partitioning().partitionCount(); id++) {
-                PartitionView view = leader.viewOf(id);
+                ReplicaStateSnapshot view = leader.viewOf(id);
                 if (leader.self().equals(view.leader())) {
                     for (SimulatedProcess other : running) {
                         other.onLeadersView(id, view);
@@ -108,19 +108,21 @@ final class DiskRollbackScenario {
         }
     }
 
-    private static boolean isOpen(EventStore store) {
+    private static boolean isOpen(StoreEngine store) {
         return store.buckets().stream().allMatch(bucket -> bucket.state() instanceof Bucket.Open);
     }
 
     /** Returns a partition's events without the expired ones, which an old disk may still show. */
-    private List<StoredEvent> eventsOf(EventStore store, int partitionId) throws IOException {
+    private List<StoredEvent> eventsOf(StoreEngine store, int partitionId) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
-        store.scanPartition(
-                partitionId,
-                0,
-                Long.MAX_VALUE,
-                Long.MAX_VALUE,
-                event -> events.add(StoredEvent.of(event)));
+        store.reader()
+                .scanPartition(
+                        partitionId,
+                        0,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        store.reader().watermark(partitionId),
+                        event -> events.add(StoredEvent.of(event)));
         events.removeIf(confirmed::hasExpired);
         return events;
     }

@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.transport.MessageKinds;
 import java.nio.ByteBuffer;
 import java.util.StringJoiner;
 
@@ -21,9 +21,9 @@ record LazyMessageFormatter(byte[] encoded) {
         return text.toString();
     }
 
-    private static String textOf(Message message) {
+    private static String textOf(ReplicationMessage message) {
         return switch (message) {
-            case Message.Append append ->
+            case ReplicationMessage.Append append ->
                     "Append[term=%d, %s, %s, entries=%d, watermark=%d]"
                             .formatted(
                                     append.term(),
@@ -31,14 +31,14 @@ record LazyMessageFormatter(byte[] encoded) {
                                     append.previous(),
                                     append.entries().size(),
                                     append.watermark());
-            case Message.Fetched fetched ->
+            case ReplicationMessage.Fetched fetched ->
                     "Fetched[term=%d, %s, entries=%d, last=%s]"
                             .formatted(
                                     fetched.term(),
                                     fetched.previous(),
                                     fetched.entries().size(),
                                     fetched.last());
-            case Message other -> other.toString();
+            case ReplicationMessage other -> other.toString();
         };
     }
 }

@@ -2,9 +2,9 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 
-import io.sierra.cluster.membership.Identity;
-import io.sierra.storage.bucket.internal.BucketSwap;
-import io.sierra.storage.internal.HealingStatus;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
@@ -57,7 +57,7 @@ final class LostFileScenario {
     private void loseBucket(MemoryDevice disk) throws IOException {
         int bucketId = world.random().nextInt(world.partitioning().bucketCount());
         // A bucket has no segments directory while its partitions are being removed.
-        new BucketSwap(disk, bucketId).complete();
+        new BucketDirectorySwap(disk, bucketId).complete();
         lostDirectory =
                 switch (world.random().nextInt(4)) {
                     case 0 -> "buckets";
@@ -77,8 +77,8 @@ final class LostFileScenario {
         damagedFiles.add(path);
         long length = disk.storedLengthOf(path);
         int fault = length == 0 ? 0 : world.random().nextInt(3);
-        if (fault == 0 && path.equals(Identity.PATH)) {
-            fault = 1; // by deleting this file, an operator founds a new cluster (rule F1)
+        if (fault == 0 && path.equals(NodeIdentity.PATH)) {
+            fault = 1; // LocalNode, which is not simulated, detects the loss of this file (rule F1)
         }
         world.note("-- %s of node %d gets fault %d", path, server.index(), fault);
         switch (fault) {

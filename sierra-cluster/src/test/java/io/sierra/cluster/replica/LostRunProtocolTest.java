@@ -2,20 +2,20 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.CopyLimits;
-import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.cluster.partition.ReplicaActions;
 import io.sierra.cluster.partition.ReplicaLog.Entry;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.LostEntries;
@@ -40,8 +40,8 @@ final class LostRunProtocolTest {
     private final ManuallySteppedReplica store;
     private final BucketStore bucket;
     private StoreBackedLog log;
-    private final List<Message> toB = new ArrayList<>();
-    private final List<Message> toC = new ArrayList<>();
+    private final List<ReplicationMessage> toB = new ArrayList<>();
+    private final List<ReplicationMessage> toC = new ArrayList<>();
     private long now = 10_000;
 
     LostRunProtocolTest() throws IOException {
@@ -49,13 +49,13 @@ final class LostRunProtocolTest {
                 ManuallySteppedReplica.open(
                         new MemoryDevice(),
                         TestOptions.smallSegments(1, 1),
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         () -> Instant.ofEpochSecond(1_700_000_000L),
                         new Random(1));
-        bucket = store.store().buckets().getFirst().store();
+        bucket = store.store().engine().buckets().getFirst().store();
         log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
-        log.allowLostRuns(true);
-        assertThat(log.writeConfiguration(OLD, new Configuration(List.of(A, B, C), 0))).isTrue();
+        assertThat(log.writeConfiguration(OLD, new VoterConfiguration(List.of(A, B, C), 0)))
+                .isTrue();
         assertThat(log.writeStart(OLD)).isTrue();
     }
 
@@ -74,7 +74,7 @@ final class LostRunProtocolTest {
         }
         PartitionReplica replica = start(commitIndex);
 
-        append(replica, NEW, new LogPoint(NEW, 3), 3);
+        append(replica, NEW, new TermIndex(NEW, 3), 3);
 
         assertThat(replica.watermark()).isEqualTo(commitIndex);
         assertThat(replica.divergedFrom()).isPositive();
@@ -86,29 +86,29 @@ final class LostRunProtocolTest {
         assertThat(log.writeStart(OLD)).isTrue();
         PartitionReplica replica = start(1);
 
-        append(replica, NEW, new LogPoint(OLD, 3), 4);
+        append(replica, NEW, new TermIndex(OLD, 3), 4);
         assertThat(replica.watermark()).isOne();
-        append(replica, NEW, new LogPoint(OLD, 4), 4);
+        append(replica, NEW, new TermIndex(OLD, 4), 4);
         assertThat(replica.watermark()).isEqualTo(4);
     }
 
     @Test
     void verifiedEntry_matchesALostEntry_onlyInTheSameTerm() throws IOException {
         PartitionReplica replica = start(1);
-        append(replica, NEW, new LogPoint(OLD, 2), 1);
+        append(replica, NEW, new TermIndex(OLD, 2), 1);
 
-        append(replica, NEW, new LogPoint(-1, 2), 1);
-        assertThat(((Message.Ack) toB.getLast()).ok()).isTrue();
-        append(replica, NEW + 1_024, new LogPoint(-1, 2), 1);
-        assertThat(((Message.Ack) toB.getLast()).ok()).isFalse();
+        append(replica, NEW, new TermIndex(-1, 2), 1);
+        assertThat(((ReplicationMessage.Ack) toB.getLast()).ok()).isTrue();
+        append(replica, NEW + 1_024, new TermIndex(-1, 2), 1);
+        assertThat(((ReplicationMessage.Ack) toB.getLast()).ok()).isFalse();
     }
 
     @Test
     void verifiedEntry_isNotReplacedByALostRun() throws IOException {
         PartitionReplica replica = start(1);
-        append(replica, NEW, new LogPoint(OLD, 2), 1);
+        append(replica, NEW, new TermIndex(OLD, 2), 1);
 
-        append(replica, NEW, new LogPoint(OLD, 1), 1, lost(2, 3));
+        append(replica, NEW, new TermIndex(OLD, 1), 1, lost(2, 3));
 
         assertThat(log.isLost(2)).isFalse();
         assertThat(log.isLost(3)).isTrue();
@@ -123,22 +123,25 @@ final class LostRunProtocolTest {
         deliver(
                 leader,
                 B,
-                new Message.Ack(
-                        leader.term(), new Message.Round(99, now), leader.term(), false, 1, 3));
+                new ReplicationMessage.Ack(
+                        leader.term(),
+                        new ReplicationMessage.Round(99, now),
+                        leader.term(),
+                        false,
+                        1,
+                        3));
 
-        assertThat(((Message.Append) toB.getFirst()).previous().index()).isOne();
+        assertThat(((ReplicationMessage.Append) toB.getFirst()).previous().index()).isOne();
     }
 
-    @ParameterizedTest
-    @CsvSource({"false", "true"})
-    void lostEntries_areFetchedOnlyIfAllNodesSupportThem(boolean isAllowed) throws IOException {
-        log.allowLostRuns(isAllowed);
+    @Test
+    void lostEntries_areFetchedFromAnotherMember() throws IOException {
         PartitionReplica leader = lead();
         answer(leader, B, true, 4);
 
         answer(leader, C, false, 2);
 
-        assertThat(toB.contains(new Message.Fetch(leader.term(), 2))).isEqualTo(isAllowed);
+        assertThat(toB).contains(new ReplicationMessage.Fetch(leader.term(), 2));
     }
 
     @Test
@@ -146,11 +149,11 @@ final class LostRunProtocolTest {
         PartitionReplica leader = lead();
         answer(leader, B, true, 3);
         answer(leader, C, false, 2);
-        assertThat(toB).contains(new Message.Fetch(leader.term(), 2));
+        assertThat(toB).contains(new ReplicationMessage.Fetch(leader.term(), 2));
         assertThat(toC).noneMatch(LostRunProtocolTest::hasLostRun);
 
         for (int i = 0; i < 30; i++) {
-            now += Times.DEFAULT.heartbeat();
+            now += ReplicationTimeouts.DEFAULT.heartbeat();
             answer(leader, B, true, 3);
             answer(leader, C, true, 2);
         }
@@ -162,12 +165,12 @@ final class LostRunProtocolTest {
     void guessedEnd_neitherVotesNorCampaigns_untilTheWaitEnds() throws IOException {
         PartitionReplica replica = startWithGuessedEnd();
 
-        deliver(replica, B, new Message.Prepare(NEW));
-        preVote(replica, new LogPoint(OLD, 3));
+        deliver(replica, B, new ReplicationMessage.Prepare(NEW));
+        preVote(replica, new TermIndex(OLD, 3));
         assertThat(replica.term()).isEqualTo(OLD);
 
         now += 60_000;
-        preVote(replica, new LogPoint(OLD, 3));
+        preVote(replica, new TermIndex(OLD, 3));
         assertThat(replica.term()).isGreaterThan(OLD);
     }
 
@@ -175,7 +178,7 @@ final class LostRunProtocolTest {
     void guessedEnd_campaigns_ifIntactVotersAreNoMajority() throws IOException {
         PartitionReplica replica = startWithGuessedEnd();
 
-        preVote(replica, new LogPoint(-1, 9));
+        preVote(replica, new TermIndex(-1, 9));
 
         assertThat(replica.term()).isGreaterThan(OLD);
     }
@@ -188,7 +191,7 @@ final class LostRunProtocolTest {
                         EncodedEntry.ofGone(
                                 new LostEntries(0, 10, 10, OLD, 7, 8, 1, 2, List.of())));
 
-        append(replica, NEW, new LogPoint(OLD, 9), 10, next);
+        append(replica, NEW, new TermIndex(OLD, 9), 10, next);
 
         assertThat(replica.divergedFrom()).isEqualTo(4);
         assertThat(log.conflictFrom(4)).isEqualTo(new Conflict(0, 1, 1));
@@ -210,14 +213,14 @@ final class LostRunProtocolTest {
         return start(9);
     }
 
-    private void preVote(PartitionReplica replica, LogPoint endOfB) throws IOException {
+    private void preVote(PartitionReplica replica, TermIndex endOfB) throws IOException {
         now = Math.max(now, replica.dueAt());
         replica.onTick(now);
-        deliver(replica, B, new Message.ProbeOk(OLD, OLD, endOfB, false));
+        deliver(replica, B, new ReplicationMessage.ProbeOk(OLD, OLD, endOfB, false));
     }
 
-    private static boolean hasLostRun(Message message) {
-        return message instanceof Message.Append append
+    private static boolean hasLostRun(ReplicationMessage message) {
+        return message instanceof ReplicationMessage.Append append
                 && append.entries().stream().anyMatch(Entry::isLost);
     }
 
@@ -234,7 +237,7 @@ final class LostRunProtocolTest {
         ReplicaActions actions =
                 new ReplicaActions() {
                     @Override
-                    public void send(Member to, Message message) {
+                    public void send(Member to, ReplicationMessage message) {
                         (to.equals(B) ? toB : toC).add(message);
                     }
 
@@ -250,9 +253,9 @@ final class LostRunProtocolTest {
                 A,
                 log,
                 actions,
-                Times.DEFAULT,
+                ReplicationTimeouts.DEFAULT,
                 new Random(1),
-                CopyLimits.NONE,
+                LogCopyThrottle.NONE,
                 OLD,
                 commitIndex,
                 now);
@@ -264,8 +267,11 @@ final class LostRunProtocolTest {
         PartitionReplica replica = start(1);
         now = replica.dueAt();
         replica.onTick(now);
-        deliver(replica, B, new Message.ProbeOk(OLD, OLD, log.end(), false));
-        deliver(replica, B, new Message.Promise(replica.term(), replica.term(), log.end()));
+        deliver(replica, B, new ReplicationMessage.ProbeOk(OLD, OLD, log.end(), false));
+        deliver(
+                replica,
+                B,
+                new ReplicationMessage.Promise(replica.term(), replica.term(), log.end()));
         assertThat(replica.isLeading()).isTrue();
         return replica;
     }
@@ -273,7 +279,7 @@ final class LostRunProtocolTest {
     private void append(
             PartitionReplica replica,
             long term,
-            LogPoint previous,
+            TermIndex previous,
             long watermark,
             Entry... entries)
             throws IOException {
@@ -281,23 +287,30 @@ final class LostRunProtocolTest {
         deliver(
                 replica,
                 B,
-                new Message.Append(
-                        term, new Message.Round(now, now), previous, List.of(entries), watermark));
+                new ReplicationMessage.Append(
+                        term,
+                        new ReplicationMessage.Round(now, now),
+                        previous,
+                        List.of(entries),
+                        watermark));
     }
 
     private void answer(PartitionReplica leader, Member from, boolean ok, long last)
             throws IOException {
-        Message.Round round =
+        ReplicationMessage.Round round =
                 (from.equals(B) ? toB : toC)
                         .stream()
-                                .filter(it -> it instanceof Message.Append)
-                                .map(it -> ((Message.Append) it).round())
+                                .filter(it -> it instanceof ReplicationMessage.Append)
+                                .map(it -> ((ReplicationMessage.Append) it).round())
                                 .toList()
                                 .getLast();
-        deliver(leader, from, new Message.Ack(leader.term(), round, leader.term(), ok, last, last));
+        deliver(
+                leader,
+                from,
+                new ReplicationMessage.Ack(leader.term(), round, leader.term(), ok, last, last));
     }
 
-    private void deliver(PartitionReplica replica, Member from, Message message)
+    private void deliver(PartitionReplica replica, Member from, ReplicationMessage message)
             throws IOException {
         replica.onMessage(now, from, message);
         sync();

@@ -2,15 +2,16 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.LogPoint;
-import io.sierra.cluster.partition.Message;
-import io.sierra.storage.EventStore;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,18 +23,19 @@ class MessageBatcherTest {
     private static final long SEGMENT_BYTES = 16 << 20;
 
     private final List<List<Integer>> batches = new ArrayList<>();
-    private EventStore store;
+    private StoreEngine store;
     private final MessageBatcher messages =
             new MessageBatcher((node, bytes) -> batches.add(partitionsIn(node, bytes)));
 
     @BeforeEach
     void open() throws IOException {
         store =
-                EventStore.openReplica(
+                StoreEngine.openReplica(
                         new MemoryDevice(),
                         StoreOptions.defaults()
                                 .withPartitioning(1, 1)
-                                .withSegmentSizeBytes(SEGMENT_BYTES));
+                                .withSegmentSizeBytes(SEGMENT_BYTES),
+                        InstantSource.system());
     }
 
     @AfterEach
@@ -62,11 +64,11 @@ class MessageBatcherTest {
     }
 
     private void add(int node, int partitionId, int entryBytes) {
-        Message message =
-                new Message.Append(
+        ReplicationMessage message =
+                new ReplicationMessage.Append(
                         1024,
-                        new Message.Round(1, 1),
-                        new LogPoint(1024, 1),
+                        new ReplicationMessage.Round(1, 1),
+                        new TermIndex(1024, 1),
                         List.of(entry(entryBytes)),
                         1);
         messages.add(node, new MessageCodec.Envelope(partitionId, 1, 2, message));

@@ -2,12 +2,12 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.consistency.SimulatedReadPath;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Times;
-import io.sierra.cluster.writers.internal.reads.SimulatedReadPath;
-import io.sierra.storage.EventStore;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests read-index requests against a leader that the test simulates. */
+/** Tests read-index requests against a leader of protocol 13 that the test simulates. */
 final class ReadIndexClientTest {
     private static final Member SELF = new Member(1, 11);
     private static final Member LEADER = new Member(0, 10);
@@ -30,10 +30,21 @@ final class ReadIndexClientTest {
     private final List<Long> found = new ArrayList<>();
 
     /** Creates the components of a newly started process. */
-    private SimulatedReadPath process(EventStore store) {
-        PartitionTable table = new PartitionTable(1);
+    private SimulatedReadPath process(StoreEngine store) {
+        ReplicaStateTable table = new ReplicaStateTable(1);
         table.setLeader(0, LEADER);
-        table.setView(0, new PartitionView(LEADER, 1, 1, 1, 1, List.of(LEADER, SELF), 0));
+        table.setView(
+                0,
+                new ReplicaStateSnapshot(
+                        LEADER,
+                        1,
+                        1,
+                        1,
+                        1,
+                        List.of(LEADER, SELF),
+                        0,
+                        /* lag= */ 0,
+                        /* conflict= */ null));
         ReplicaContext context =
                 new ReplicaContext(
                         SELF,
@@ -43,18 +54,26 @@ final class ReadIndexClientTest {
                         _ -> {},
                         InstantSource.system(),
                         random,
-                        new ReplicaLimits(1 << 20, 1 << 20, 1 << 20),
-                        CopyLimits.NONE,
-                        Times.DEFAULT);
-        return new SimulatedReadPath(
-                SELF,
-                store.partitioning(),
-                table,
-                store.reader(),
-                new Replicas(store.partitioning(), store.buckets(), /* threads= */ 1, context),
-                (_, message) -> requests.add(message),
-                () -> 0,
-                random);
+                        new ReplicaMemoryLimits(1 << 20, 1 << 20, 1 << 20),
+                        LogCopyThrottle.NONE,
+                        ReplicationTimeouts.DEFAULT);
+        SimulatedReadPath process =
+                new SimulatedReadPath(
+                        SELF,
+                        store.partitioning(),
+                        table,
+                        store.reader(),
+                        new ReplicaManager(
+                                store.partitioning(),
+                                store.buckets(),
+                                /* threads= */ 1,
+                                context,
+                                System::nanoTime),
+                        (_, message) -> requests.add(message),
+                        () -> 0,
+                        random);
+        process.protocols = _ -> 13;
+        return process;
     }
 
     private static byte[] answerTo(byte[] request, long end) {
@@ -66,7 +85,8 @@ final class ReadIndexClientTest {
     @Test
     void readIndex_withLaggingLocalReplica_completesAfterTimeout() throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
-        try (EventStore store = EventStore.openReplica(new MemoryDevice(), options)) {
+        try (StoreEngine store =
+                StoreEngine.openReplica(new MemoryDevice(), options, InstantSource.system())) {
             SimulatedReadPath process = process(store);
             process.findLatestEnd(0, (end, _) -> found.add(end));
             process.onMessage(LEADER.node(), answerTo(requests.getFirst(), 7));
@@ -80,7 +100,7 @@ final class ReadIndexClientTest {
     void readIndex_withFullLocalDisk_completesImmediately() throws Exception {
         MemoryDevice disk = MemoryDevice.copyingOnWrite();
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
-        try (EventStore store = EventStore.openReplica(disk, options)) {
+        try (StoreEngine store = StoreEngine.openReplica(disk, options, InstantSource.system())) {
             disk.setUsableBytes(0);
             Thread.sleep(100); // let a running preallocation finish, or it would report free space
             assertThat(store.bucket(0).replicatedLogs().hasRoomForEvents()).isFalse();
@@ -92,9 +112,31 @@ final class ReadIndexClientTest {
     }
 
     @Test
+    void concurrentReads_shareTheNextRequest() throws IOException {
+        StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
+        try (StoreEngine store =
+                StoreEngine.openReplica(new MemoryDevice(), options, InstantSource.system())) {
+            SimulatedReadPath process = process(store);
+            for (int i = 0; i < 100; i++) {
+                process.findLatestEnd(0, (end, _) -> found.add(end));
+            }
+            assertThat(requests).hasSize(1);
+
+            process.onMessage(LEADER.node(), answerTo(requests.getFirst(), 0));
+            assertThat(found).hasSize(1);
+
+            process.onMessage(LEADER.node(), answerTo(requests.getLast(), 0));
+            assertThat(found).hasSize(100);
+            assertThat(requests).hasSize(2);
+        }
+    }
+
+    @Test
     void responseToPreviousProcess_isIgnored() throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
-        try (EventStore store = EventStore.openReplica(MemoryDevice.copyingOnWrite(), options)) {
+        try (StoreEngine store =
+                StoreEngine.openReplica(
+                        MemoryDevice.copyingOnWrite(), options, InstantSource.system())) {
             process(store).findLatestEnd(0, (end, _) -> found.add(end));
             SimulatedReadPath restarted = process(store);
             restarted.findLatestEnd(0, (end, _) -> found.add(end));

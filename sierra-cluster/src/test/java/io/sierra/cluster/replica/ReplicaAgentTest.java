@@ -2,25 +2,25 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.CopyLimits;
-import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.partition.TermIndex;
 import io.sierra.cluster.routing.AppendRouter;
-import io.sierra.cluster.routing.Visibility;
+import io.sierra.cluster.routing.CommitVisibility;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,12 +53,13 @@ final class ReplicaAgentTest {
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
     private final MemoryDevice disk = MemoryDevice.copyingOnWrite();
-    private final List<Message> sent = new ArrayList<>();
-    private final PartitionTable table = new PartitionTable(2);
+    private final List<ReplicationMessage> sent = new ArrayList<>();
+    private final ReplicaStateTable table = new ReplicaStateTable(2);
     private final Map<Integer, AppendRouter> routers = new HashMap<>();
-    private EventStore store;
+    private StoreEngine store;
     private ReplicaAgent agent;
     private long now;
+    private @Nullable TermReport reportedAtLastMessage;
 
     /** Makes every request slow, because the agent reads the clock between requests. */
     private long nanosPerClockRead;
@@ -73,9 +75,9 @@ final class ReplicaAgentTest {
     }
 
     private void start(int pendingBytes) throws IOException {
-        store = EventStore.openReplica(disk, OPTIONS);
-        Replicas replicas =
-                new Replicas(
+        store = StoreEngine.openReplica(disk, OPTIONS, InstantSource.system());
+        ReplicaManager replicas =
+                new ReplicaManager(
                         store.partitioning(),
                         store.buckets(),
                         /* threads= */ 1,
@@ -87,9 +89,9 @@ final class ReplicaAgentTest {
                                 _ -> {},
                                 InstantSource.system(),
                                 new Random(1),
-                                new ReplicaLimits(1 << 20, pendingBytes, 1 << 20),
-                                CopyLimits.NONE,
-                                Times.DEFAULT),
+                                new ReplicaMemoryLimits(1 << 20, pendingBytes, 1 << 20),
+                                LogCopyThrottle.NONE,
+                                ReplicationTimeouts.DEFAULT),
                         () -> now += nanosPerClockRead);
         agent = replicas.agents().getFirst();
         assertThat(doWork()).isZero();
@@ -105,6 +107,7 @@ final class ReplicaAgentTest {
             MessageCodec.Envelope envelope = MessageCodec.read(messages);
             if (envelope.partitionId() == 0) {
                 sent.add(envelope.message());
+                reportedAtLastMessage = table.reportOf(0);
             }
         }
     }
@@ -114,7 +117,7 @@ final class ReplicaAgentTest {
         return agent.doWork(now);
     }
 
-    private void receive(Message message) {
+    private void receive(ReplicationMessage message) {
         agent.receive(
                 OTHER.node(),
                 List.of(
@@ -124,52 +127,74 @@ final class ReplicaAgentTest {
     }
 
     @Test
+    void promise_isReportedToReadBarriersBeforeItIsSent() {
+        receive(new ReplicationMessage.Prepare(TERM));
+
+        doWork();
+
+        assertThat(sent).singleElement().isInstanceOf(ReplicationMessage.Promise.class);
+        assertThat(reportedAtLastMessage).isEqualTo(new TermReport(SELF, TERM, List.of(), 0));
+    }
+
+    @Test
+    void fencedReplica_reportsNothingToReadBarriers() {
+        assertThat(table.reportOf(0)).isNotNull();
+
+        agent.setFenced(true);
+        doWork();
+
+        assertThat(table.reportOf(0)).isNull();
+    }
+
+    @Test
     void voteRequest_onFullDisk_isAnsweredOnceSpaceIsFreed() {
         disk.setUsableBytes(0);
-        receive(new Message.Prepare(TERM));
+        receive(new ReplicationMessage.Prepare(TERM));
         assertThat(doWork()).as("work, for what has come").isPositive();
         assertThat(doWork()).as("work, though nothing can be done").isZero();
         assertThat(sent).isEmpty();
         disk.setUsableBytes(1 << 30);
         doWork();
-        assertThat(sent).containsExactly(new Message.Promise(TERM, TERM, new LogPoint(0, 0)));
+        assertThat(sent)
+                .containsExactly(new ReplicationMessage.Promise(TERM, TERM, new TermIndex(0, 0)));
     }
 
     @Test
     void queuedHistory_doesNotHideThatItsSenderIsDown() throws IOException {
-        try (EventStore leader = EventStore.openReplica(new MemoryDevice(), OPTIONS)) {
+        try (StoreEngine leader =
+                StoreEngine.openReplica(new MemoryDevice(), OPTIONS, InstantSource.system())) {
             EncodedEntry start =
                     Objects.requireNonNull(
                             leader.bucket(0)
                                     .replicatedLogs()
                                     .add(0, FrameKind.TERM_START, TERM, new byte[0]));
             receive(
-                    new Message.Append(
+                    new ReplicationMessage.Append(
                             TERM,
-                            new Message.Round(1, 1),
-                            new LogPoint(0, 0),
+                            new ReplicationMessage.Round(1, 1),
+                            new TermIndex(0, 0),
                             List.of(new ReplicatedEntry(start)),
                             /* watermark= */ 1));
         }
         agent.onNodeGone(OTHER.node());
         doWork();
 
-        receive(new Message.Probe(/* term= */ 0, /* handOver= */ false));
+        receive(new ReplicationMessage.Probe(/* term= */ 0, /* handOver= */ false));
         doWork();
 
         assertThat(sent)
                 .contains(
-                        new Message.ProbeOk(
-                                0, TERM, new LogPoint(TERM, 1), /* leaderAlive= */ false));
+                        new ReplicationMessage.ProbeOk(
+                                0, TERM, new TermIndex(TERM, 1), /* leaderAlive= */ false));
     }
 
     @Test
     void leaderWithHigherCommitIndex_isReflectedInReplicationLag() {
         receive(
-                new Message.Append(
+                new ReplicationMessage.Append(
                         TERM,
-                        new Message.Round(1, 1),
-                        new LogPoint(30, TERM),
+                        new ReplicationMessage.Round(1, 1),
+                        new TermIndex(30, TERM),
                         List.of(),
                         /* watermark= */ 30));
         doWork();
@@ -182,7 +207,7 @@ final class ReplicaAgentTest {
     void deletedSegmentFile_stopsReplication() throws IOException {
         disk.delete(new SegmentId(0, 0, 0).dataFile());
         passSecondsWithAnswers(1);
-        receive(new Message.Prepare(TERM));
+        receive(new ReplicationMessage.Prepare(TERM));
         passSecondsWithAnswers(1);
         assertThat(store.bucket(0).failure()).contains("was deleted");
         assertThat(sent).isEmpty();
@@ -190,14 +215,14 @@ final class ReplicaAgentTest {
 
     /** Acknowledges the sent APPENDs as if the other node had stored every entry. */
     private void answerAppends() {
-        List<Message> messages = List.copyOf(sent);
+        List<ReplicationMessage> messages = List.copyOf(sent);
         sent.clear();
-        for (Message message : messages) {
-            campaigns += message instanceof Message.Campaign ? 1 : 0;
-            if (message instanceof Message.Append append) {
+        for (ReplicationMessage message : messages) {
+            campaigns += message instanceof ReplicationMessage.Campaign ? 1 : 0;
+            if (message instanceof ReplicationMessage.Append append) {
                 long match = append.previous().index() + append.entries().size();
                 long term = append.term();
-                receive(new Message.Ack(term, append.round(), term, true, match, match));
+                receive(new ReplicationMessage.Ack(term, append.round(), term, true, match, match));
             }
         }
     }
@@ -338,7 +363,9 @@ final class ReplicaAgentTest {
             passSecondsWithAnswers(0);
         }
         assertThat(results).hasSize(31).hasOnlyElementsOfType(AppendResult.Appended.class);
-        try (EventStore later = EventStore.openReplica(disk.crashLosingAllUnsynced(), OPTIONS)) {
+        try (StoreEngine later =
+                StoreEngine.openReplica(
+                        disk.crashLosingAllUnsynced(), OPTIONS, InstantSource.system())) {
             assertThat(later.bucket(0).watermark(0).end()).isEqualTo(1);
         }
     }
@@ -424,6 +451,9 @@ final class ReplicaAgentTest {
      */
     private void drainSlowly(List<AppendResult> results, int count) {
         nanosPerClockRead = TimeSlice.LENGTH_NANOS / 2;
+        long maxSilenceMillis =
+                ReplicationTimeouts.DEFAULT.idleHeartbeat()
+                        + ReplicationTimeouts.DEFAULT.heartbeat();
         long lastSentAt = now;
         for (int round = 0; results.size() < count; round++) {
             assertThat(round).isLessThan(count);
@@ -432,7 +462,8 @@ final class ReplicaAgentTest {
             int before = results.size();
             doWork();
             assertThat(results.size() - before).isLessThanOrEqualTo(5);
-            assertThat(now - lastSentAt).isLessThan(TimeUnit.SECONDS.toNanos(1));
+            assertThat(now - lastSentAt)
+                    .isLessThan(TimeUnit.MILLISECONDS.toNanos(maxSilenceMillis));
         }
     }
 
@@ -467,12 +498,12 @@ final class ReplicaAgentTest {
                 node,
                 _ -> SELF.node(),
                 agent::offer,
-                /* gate= */ (_, _, _) -> null,
+                /* gate= */ (_, _) -> true,
                 (to, message) -> {
                     routerOf(to == SELF.node() ? SELF : OTHER).onMessage(node, message);
                     return true;
                 },
-                new Visibility() {
+                new CommitVisibility() {
                     @Override
                     public long confirmedEnd(int partitionId) {
                         return store.bucket(0).watermark(partitionId).end();

@@ -2,12 +2,12 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.cluster.sim.VirtualTimeScheduler;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -16,7 +16,7 @@ import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -72,9 +72,10 @@ final class ScaleCluster implements AutoCloseable {
                         /* threads= */ 1,
                         options,
                         /* compresses= */ false,
-                        SegmentLengths.DEFAULT,
-                        ReplicaLimits.of(partitions, /* threads= */ 1, options.segmentSizeBytes()),
-                        Times.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
+                        ReplicaMemoryLimits.of(
+                                partitions, /* threads= */ 1, options.segmentSizeBytes()),
+                        ReplicationTimeouts.DEFAULT,
                         new VirtualTimeScheduler(),
                         new SplittableRandom(nodeCount),
                         SimulationTrace.off());
@@ -147,12 +148,12 @@ final class ScaleCluster implements AutoCloseable {
     /** Returns the time until all replicas and leaders are where the placement puts them. */
     long awaitBalance() {
         return await(id -> {
-            Placement placement = nodes.getFirst().membership.state().placement();
+            ReplicaPlacement placement = nodes.getFirst().membership.state().placement();
             if (placement == null) {
                 return false;
             }
             List<Integer> wanted = placement.replicasOf(id);
-            PartitionTable table = nodes.get(wanted.getFirst()).table;
+            ReplicaStateTable table = nodes.get(wanted.getFirst()).table;
             return table.leaderOf(id) == wanted.getFirst()
                     && table.viewOf(id).voters().stream().map(Member::node).toList().equals(wanted);
         });

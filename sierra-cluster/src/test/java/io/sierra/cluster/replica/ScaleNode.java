@@ -2,17 +2,16 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.health.SimulatedNodeMonitor;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.remote.RemotePartitions;
-import io.sierra.cluster.routing.Sender;
+import io.sierra.cluster.remote.RemoteReadManager;
+import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.sim.VirtualTimeScheduler;
-import io.sierra.cluster.writers.internal.health.SimulatedNodeMonitor;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.ManuallySteppedReplica;
-import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,9 +28,9 @@ final class ScaleNode implements AutoCloseable {
     /** The time of one iteration of the bucket thread, including a sync. */
     private static final long ITERATION = MILLI / 2;
 
-    final PartitionTable table;
-    final Replicas replicas;
-    final RemotePartitions remote;
+    final ReplicaStateTable table;
+    final ReplicaManager replicas;
+    final RemoteReadManager remote;
     final SimulatedMembership membership;
 
     boolean isDown;
@@ -52,7 +51,7 @@ final class ScaleNode implements AutoCloseable {
             SimulationEnvironment world,
             int index,
             String zone,
-            Sender sender,
+            PeerMessageSender sender,
             Consumer<byte[]> announce)
             throws IOException {
         this.time = world.time();
@@ -63,9 +62,9 @@ final class ScaleNode implements AutoCloseable {
         this.store =
                 ManuallySteppedReplica.open(
                         device, world.options(), world.lengths(), clock, world.random());
-        Identity identity = Identity.readOrCreate(device, index, world.random().nextLong());
+        NodeIdentity identity = NodeIdentity.readOrCreate(device, index, world.random().nextLong());
         Member self = new Member(index, identity.incarnation());
-        this.table = new PartitionTable(partitioning.partitionCount());
+        this.table = new ReplicaStateTable(partitioning.partitionCount());
         ReplicaContext context =
                 new ReplicaContext(
                         self,
@@ -76,23 +75,22 @@ final class ScaleNode implements AutoCloseable {
                         clock,
                         world.random(),
                         world.limits(),
-                        CopyLimits.NONE,
+                        LogCopyThrottle.NONE,
                         world.times());
         this.replicas =
-                new Replicas(
+                new ReplicaManager(
                         partitioning,
-                        store.store().buckets(),
+                        store.store().engine().buckets(),
                         /* threads= */ 1,
                         context,
                         time::now);
         this.remote =
-                new RemotePartitions(
+                new RemoteReadManager(
                         self,
                         partitioning,
                         table,
-                        store.store().reader(),
+                        store.store().engine().reader(),
                         _ -> null,
-                        _ -> EraseStatus.NOTHING,
                         sender,
                         Duration.ZERO);
         this.membership =
@@ -114,9 +112,8 @@ final class ScaleNode implements AutoCloseable {
                         remote,
                         sender,
                         time.now());
-        replicas.setResting(true);
         remote.listen(
-                new RemotePartitions.Listener() {
+                new RemoteReadManager.Listener() {
                     @Override
                     public void onLeftOut(int partitionId, long configurationIndex) {
                         replicas.onLeftOut(partitionId, configurationIndex);

@@ -12,13 +12,14 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.ErasurePayloads;
 import io.sierra.storage.StoredEvent;
 import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -101,7 +102,7 @@ final class SimulatedClients {
         if (erases && world.isOneIn(30)) {
             List<StoredEvent> events =
                     confirmed.eventsOf(partitionId).stream()
-                            .filter(event -> !event.streamId().equals(Erasure.STREAM.toString()))
+                            .filter(event -> !event.streamId().equals(Tombstone.STREAM.toString()))
                             .toList();
             if (!events.isEmpty()) {
                 return newErasure(partitionId, events);
@@ -130,15 +131,14 @@ final class SimulatedClients {
                         .orElse(last)
                         .partitionSequence();
         byte[] payload =
-                Erasure.payload(
+                ErasurePayloads.of(
                         StreamId.of(last.streamId()),
                         last.partitionKey(),
                         firstVersion,
                         last.streamVersion(),
                         firstSequence,
-                        last.partitionSequence(),
-                        /* user= */ null);
-        return newTombstone(partitionId, Erasure.EVENT_NAME, payload);
+                        last.partitionSequence());
+        return newTombstone(partitionId, Tombstone.EVENT_NAME, payload);
     }
 
     /** Creates a trim that excludes events awaiting a retry, whose ids must stay deduplicated. */
@@ -164,8 +164,8 @@ final class SimulatedClients {
                 world.isOneIn(3)
                         ? events.get(world.random().nextInt(events.size()))
                         : events.getLast();
-        Erasure tombstone =
-                new Erasure(
+        Tombstone tombstone =
+                new Tombstone(
                         partitionId,
                         0,
                         0,
@@ -179,17 +179,17 @@ final class SimulatedClients {
         return newTombstone(
                 partitionId,
                 tombstone.eventName(),
-                OrderFields.write(tombstone, last.partitionKey(), /* user= */ null));
+                TombstonePayload.write(tombstone, last.partitionKey(), /* user= */ null));
     }
 
     private SimulatedAppend newTombstone(int partitionId, String name, byte[] payload) {
-        PartitionKey key = Erasure.keyOf(partitionId);
+        PartitionKey key = Tombstone.keyOf(partitionId);
         EventId id = EventId.generate(world.time().now() / MILLI, key.hash(), world.random());
         confirmed.onTombstone(
-                id, Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload)));
+                id, Objects.requireNonNull(Tombstone.parse(partitionId, 0, 0, 0, payload)));
         NewEvent event =
                 new NewEvent(
-                        Erasure.STREAM,
+                        Tombstone.STREAM,
                         TestEventFactory.utf8(name),
                         id,
                         new ExpectedVersion.Any(),
@@ -249,8 +249,8 @@ final class SimulatedClients {
     private @Nullable SimulatedProcess target(int partitionId) {
         SimulatedServer any = servers.get(world.random().nextInt(servers.size()));
         SimulatedProcess asked = any.process();
-        int leader = asked == null ? PartitionTable.NOBODY : asked.leaderOf(partitionId);
-        return leader == PartitionTable.NOBODY ? asked : servers.get(leader).process();
+        int leader = asked == null ? ReplicaStateTable.NOBODY : asked.leaderOf(partitionId);
+        return leader == ReplicaStateTable.NOBODY ? asked : servers.get(leader).process();
     }
 
     private void send(SimulatedAppend append) {

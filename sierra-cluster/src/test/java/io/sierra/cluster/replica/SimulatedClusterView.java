@@ -1,26 +1,28 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.clone.CloneClusterView;
+import io.sierra.cluster.clone.LiveCloneClusterView;
 import io.sierra.cluster.membership.Membership;
-import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.remote.KnownPartitions;
-import io.sierra.cluster.writers.internal.clone.ClusterView;
-import io.sierra.cluster.writers.internal.clone.MembershipView;
+import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The server's {@link MembershipView}, for a process without a cluster manager. */
-final class SimulatedClusterView implements ClusterView {
+/** The server's {@link LiveCloneClusterView}, for a process without a cluster manager. */
+final class SimulatedClusterView implements CloneClusterView {
     private final Membership membership;
-    private final MembershipView replicas;
+    private final LiveCloneClusterView replicas;
 
     SimulatedClusterView(
-            Membership membership, Device device, PartitionTable table, KnownPartitions known) {
+            Membership membership,
+            Device device,
+            ReplicaStateTable table,
+            PartitionMetadataCache known) {
         this.membership = membership;
         this.replicas =
-                new MembershipView(
+                new LiveCloneClusterView(
                         membership.identity().nodeIndex(),
                         device,
                         () -> {
@@ -49,11 +51,10 @@ final class SimulatedClusterView implements ClusterView {
     }
 
     @Override
-    public List<ClusterView.Peer> peers() {
+    public List<CloneClusterView.Peer> peers() {
         return IntStream.range(0, membership.wanted().nodeCount())
                 .filter(node -> node != replicas.ownNode())
-                .mapToObj(node ->
-                        new ClusterView.Peer(node, membership.isUp(node), Protocol.WITH_HEALING))
+                .mapToObj(node -> new CloneClusterView.Peer(node, membership.isUp(node)))
                 .toList();
     }
 

@@ -2,10 +2,10 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.storage.healing.internal.Donors;
-import io.sierra.storage.healing.internal.EntryDonor;
-import io.sierra.storage.healing.internal.HealingContext;
-import io.sierra.storage.healing.internal.HealingOptions;
+import io.sierra.storage.healing.HealingContext;
+import io.sierra.storage.healing.HealingDonors;
+import io.sierra.storage.healing.HealingEntryDonor;
+import io.sierra.storage.healing.HealingOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +25,7 @@ final class SimulatedHealers {
     private final SimulationEnvironment world;
     private final SimulatedNetwork network;
     private final List<SimulatedServer> servers;
-    private final Map<SimulatedProcess, EntryDonor> donors = new WeakHashMap<>();
+    private final Map<SimulatedProcess, HealingEntryDonor> donors = new WeakHashMap<>();
 
     SimulatedHealers(
             SimulationEnvironment world, SimulatedNetwork network, List<SimulatedServer> servers) {
@@ -64,7 +64,7 @@ final class SimulatedHealers {
         }
     }
 
-    private final class SimulatedDonors implements Donors {
+    private final class SimulatedDonors implements HealingDonors {
         private final int self;
 
         SimulatedDonors(int self) {
@@ -91,7 +91,8 @@ final class SimulatedHealers {
                     || !network.links().isOpen(node, self)) {
                 throw new IOException("not reachable");
             }
-            return donors.computeIfAbsent(donor, _ -> new EntryDonor(donor.store().buckets()))
+            return donors.computeIfAbsent(
+                            donor, _ -> new HealingEntryDonor(donor.store().buckets()))
                     .supply(request);
         }
     }

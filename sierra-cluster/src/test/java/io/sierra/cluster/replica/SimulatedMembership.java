@@ -2,12 +2,13 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Hello;
-import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.Membership;
-import io.sierra.cluster.membership.Protocol;
-import io.sierra.cluster.membership.Resize;
-import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.cluster.membership.NodeHealthReport;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.membership.ProtocolVersionRange;
+import io.sierra.cluster.membership.ResizeRequest;
+import io.sierra.cluster.membership.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -24,8 +25,8 @@ final class SimulatedMembership {
     private final TopologyAgreement topology;
     private final Device device;
     private final boolean isEmpty;
-    private final PartitionTable table;
-    private final Replicas replicas;
+    private final ReplicaStateTable table;
+    private final ReplicaManager replicas;
     private final Membership membership;
     private Map<Integer, List<Member>> targets = Map.of();
     private Map<Integer, Long> fullNodes = Map.of();
@@ -35,10 +36,10 @@ final class SimulatedMembership {
             Wanted wanted,
             String zone,
             Device device,
-            Identity identity,
+            NodeIdentity identity,
             boolean isEmpty,
-            PartitionTable table,
-            Replicas replicas)
+            ReplicaStateTable table,
+            ReplicaManager replicas)
             throws IOException {
         this.world = world;
         this.wanted = wanted;
@@ -51,11 +52,11 @@ final class SimulatedMembership {
                         identity,
                         world.layout(),
                         ClusterSize.read(device, identity, wanted),
-                        Resize.NONE,
+                        ResizeRequest.NONE,
                         wanted,
                         isEmpty);
         this.topology = new TopologyAgreement(membership, device, zone);
-        apply(Resize.read(device, identity));
+        apply(ResizeRequest.read(device, identity));
         if (identity.isFounding()) {
             replicas.bootstrap(serveFrom());
         }
@@ -65,9 +66,9 @@ final class SimulatedMembership {
         return isEmpty ? wanted.replicationFactor() : 0;
     }
 
-    Hello hello() {
-        Identity identity = membership.identity();
-        return new Hello(
+    Handshake hello() {
+        NodeIdentity identity = membership.identity();
+        return new Handshake(
                 identity.incarnation(),
                 identity.clusterId(),
                 isEmpty,
@@ -76,12 +77,12 @@ final class SimulatedMembership {
                 membership.size(),
                 membership.resize(),
                 /* startedAtMillis= */ 0,
-                new Hello.Room(0, 0, replicas.lackRoom()),
+                new Handshake.Room(0, 0, replicas.lackRoom()),
                 "address",
                 "client address",
                 "TLS address",
                 "version",
-                Protocol.OWN,
+                ProtocolVersionRange.OWN,
                 membership.knowledge());
     }
 
@@ -91,10 +92,10 @@ final class SimulatedMembership {
 
     /** Starts a new incarnation of the disk; returns false if that cannot be persisted. */
     boolean beginIncarnation() {
-        Identity identity = membership.identity();
+        NodeIdentity identity = membership.identity();
         long next = world.random().nextLong();
         become(
-                new Identity(
+                new NodeIdentity(
                         identity.nodeIndex(), next, identity.clusterId(), identity.isFounding()));
         return membership.identity().incarnation() == next;
     }
@@ -108,7 +109,7 @@ final class SimulatedMembership {
     }
 
     byte[] handshake() {
-        return topology.encode(hello(), /* report= */ null);
+        return topology.encode(hello(), NodeHealthReport.NONE);
     }
 
     Membership state() {
@@ -120,13 +121,13 @@ final class SimulatedMembership {
     }
 
     void resize(int nodeCount) throws IOException {
-        Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
+        ResizeRequest resize = new ResizeRequest(membership.latestResize().number() + 1, nodeCount);
         resize.write(device);
         apply(resize);
     }
 
-    private void apply(Resize resize) {
-        if (!resize.equals(Resize.NONE)) {
+    private void apply(ResizeRequest resize) {
+        if (!resize.equals(ResizeRequest.NONE)) {
             membership.onResize(resize, new Wanted(resize.nodeCount(), wanted.replicationFactor()));
         }
     }
@@ -138,7 +139,7 @@ final class SimulatedMembership {
 
     /** Records a handshake, which takes effect at the next {@link #look}. */
     void accept(int node, long incarnation, byte[] handshake) {
-        Hello hello;
+        Handshake hello;
         try {
             hello = topology.decode(node, handshake);
         } catch (IOException e) {
@@ -159,7 +160,7 @@ final class SimulatedMembership {
 
     /** Founds or joins the cluster when possible, and updates the target voters. */
     void look() {
-        UUID joined = membership.clusterToJoin();
+        UUID joined = membership.clusterToJoin(_ -> true);
         if (joined != null) {
             become(membership.identity().in(joined, /* founding= */ false));
         }
@@ -178,10 +179,10 @@ final class SimulatedMembership {
             write(size);
             membership.onSize(size);
         }
-        Identity identity = membership.identity();
+        NodeIdentity identity = membership.identity();
         if (identity.isFounding() && hasBegun()) {
             become(
-                    new Identity(
+                    new NodeIdentity(
                             identity.nodeIndex(),
                             identity.incarnation(),
                             identity.clusterId(),
@@ -192,7 +193,8 @@ final class SimulatedMembership {
             fullNodes = full;
             replicas.setFullNodes(full);
         }
-        Map<Integer, List<Member>> next = membership.targets(voters());
+        Map<Integer, List<Member>> next = voters();
+        next.replaceAll(membership::target);
         if (!next.equals(targets)) {
             targets = next;
             replicas.setTargets(next);
@@ -207,7 +209,7 @@ final class SimulatedMembership {
         }
     }
 
-    private void become(Identity identity) {
+    private void become(NodeIdentity identity) {
         try {
             if (membership.identity().clusterId() == null) {
                 membership.size().write(device);

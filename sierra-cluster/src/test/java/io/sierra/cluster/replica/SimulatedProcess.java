@@ -3,27 +3,26 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationEnvironment.MICRO;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.cluster.LatestEnd;
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.internal.CloneOptions;
+import io.sierra.cluster.clone.CloneContext;
+import io.sierra.cluster.clone.CloneService;
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.consistency.SimulatedReadPath;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Hello;
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.ReplicaCleaner;
-import io.sierra.cluster.writers.internal.clone.CloneContext;
-import io.sierra.cluster.writers.internal.clone.CloneMessages;
-import io.sierra.cluster.writers.internal.clone.CloneService;
-import io.sierra.cluster.writers.internal.reads.SimulatedReadPath;
+import io.sierra.cluster.routing.ReadIndexCallback;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.EventStore;
 import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.engine.StoreEngine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -49,8 +48,8 @@ final class SimulatedProcess {
     private final CommittedEventsModel confirmed;
     private final ManuallySteppedReplica replica;
     private Member self;
-    private final PartitionTable table;
-    private final Replicas replicas;
+    private final ReplicaStateTable table;
+    private final ReplicaManager replicas;
     private final SimulatedReadPath clientSide;
     private final SimulatedMembership membership;
     private final ReplicaCleaner cleaner;
@@ -85,7 +84,7 @@ final class SimulatedProcess {
             String zone,
             SimulatedDisk disk,
             CommittedEventsModel confirmed,
-            PeerLinks links,
+            ReplicationSender links,
             boolean clones)
             throws IOException {
         this.world = world;
@@ -100,24 +99,24 @@ final class SimulatedProcess {
                         () -> Instant.ofEpochMilli(EPOCH_MILLIS + world.time().now() / MILLI),
                         world.random());
         try {
-            EventStore store = replica.store();
+            StoreEngine store = replica.store().engine();
             if (world.compresses() && !world.isOneIn(8)) {
                 store.setSegmentCodec(SegmentCodec.ZSTD);
             }
             boolean isEmpty = store.buckets().stream().allMatch(Bucket::isEmpty);
-            Identity identity =
-                    Identity.readOrCreate(disk.device(), index, world.random().nextLong());
+            NodeIdentity identity =
+                    NodeIdentity.readOrCreate(disk.device(), index, world.random().nextLong());
             this.self = new Member(index, identity.incarnation());
-            this.table = new PartitionTable(world.partitioning().partitionCount());
+            this.table = new ReplicaStateTable(world.partitioning().partitionCount());
             this.seenEnds = new long[world.partitioning().partitionCount()];
-            PeerLinks ownLinks =
+            ReplicationSender ownLinks =
                     (node, message) -> {
                         if (!disk.isDown()) { // a crashed process sends nothing
                             links.send(node, message);
                         }
                     };
             this.replicas =
-                    new Replicas(
+                    new ReplicaManager(
                             world.partitioning(),
                             store.buckets(),
                             world.threads(),
@@ -132,7 +131,7 @@ final class SimulatedProcess {
                                                     EPOCH_MILLIS + world.time().now() / MILLI),
                                     world.random(),
                                     world.limits(),
-                                    new CopyLimits(
+                                    new LogCopyThrottle(
                                             world.random().nextInt(1, 5),
                                             1L << world.random().nextInt(20, 40)),
                                     world.times()),
@@ -150,8 +149,6 @@ final class SimulatedProcess {
                             },
                             this::nanoTime,
                             world.random());
-            replicas.setResting(world.random().nextInt(4) > 0);
-            replicas.allowLostRuns(true);
             this.membership =
                     new SimulatedMembership(
                             world, wanted, zone, disk.device(), identity, isEmpty, table, replicas);
@@ -177,7 +174,8 @@ final class SimulatedProcess {
         tickClients();
     }
 
-    private CloneService cloneService(PeerLinks links, Identity identity) throws IOException {
+    private CloneService cloneService(ReplicationSender links, NodeIdentity identity)
+            throws IOException {
         return new CloneService(
                 new CloneContext(
                         store(),
@@ -204,7 +202,7 @@ final class SimulatedProcess {
     }
 
     static boolean isCloneMessage(byte[] message) {
-        return message[0] == CloneMessages.REQUEST_KIND || message[0] == CloneMessages.REPLY_KIND;
+        return message[0] == MessageKinds.CLONE_REQUEST || message[0] == MessageKinds.CLONE_REPLY;
     }
 
     private void onBatch(int bucketId) {
@@ -323,7 +321,10 @@ final class SimulatedProcess {
                 try {
                     seenEnds[partitionId] =
                             confirmed.show(
-                                    self, replica.store(), partitionId, seenEnds[partitionId]);
+                                    self,
+                                    replica.store().engine(),
+                                    partitionId,
+                                    seenEnds[partitionId]);
                 } catch (IOException e) {
                     world.note("%s: partition %d cannot be read: %s", self, partitionId, e);
                 }
@@ -386,7 +387,7 @@ final class SimulatedProcess {
         }
     }
 
-    Hello hello() {
+    Handshake hello() {
         return membership.hello();
     }
 
@@ -435,7 +436,7 @@ final class SimulatedProcess {
         return failure;
     }
 
-    void findLatestEnd(int partitionId, LatestEnd receiver) {
+    void findLatestEnd(int partitionId, ReadIndexCallback receiver) {
         clientSide.findLatestEnd(partitionId, receiver);
         wake();
     }
@@ -444,7 +445,7 @@ final class SimulatedProcess {
         return table.leaderOf(partitionId);
     }
 
-    PartitionView viewOf(int partitionId) {
+    ReplicaStateSnapshot viewOf(int partitionId) {
         return table.viewOf(partitionId);
     }
 
@@ -452,7 +453,7 @@ final class SimulatedProcess {
     boolean hasVoters(int partitionId, List<Member> members) {
         int bucketId = world.partitioning().bucketOf(partitionId);
         List<Member> voters = table.viewOf(partitionId).voters();
-        return replica.store().buckets().get(bucketId).state()
+        return replica.store().engine().buckets().get(bucketId).state()
                         instanceof Bucket.Open(BucketStore store)
                 && voters.size() == members.size()
                 && voters.containsAll(members)
@@ -468,7 +469,7 @@ final class SimulatedProcess {
     }
 
     /** Simulates the leader's metadata broadcast, which tells removed replicas of their removal. */
-    void onLeadersView(int partitionId, PartitionView leaders) {
+    void onLeadersView(int partitionId, ReplicaStateSnapshot leaders) {
         if (leaders.confirmedIndex() >= leaders.configurationIndex()
                 && !leaders.voters().contains(self)) {
             replicas.onLeftOut(partitionId, leaders.configurationIndex());
@@ -479,8 +480,8 @@ final class SimulatedProcess {
         return self;
     }
 
-    EventStore store() {
-        return replica.store();
+    StoreEngine store() {
+        return replica.store().engine();
     }
 
     /** Returns true if the process has exited or crashed. */
@@ -490,7 +491,7 @@ final class SimulatedProcess {
 
     /** Returns why any of this process's partitions is not replicating, or null. */
     @Nullable String failure() {
-        for (Bucket bucket : replica.store().buckets()) {
+        for (Bucket bucket : replica.store().engine().buckets()) {
             if (!(bucket.state() instanceof Bucket.Open(BucketStore store))) {
                 return bucket.state().toString();
             }
@@ -510,7 +511,7 @@ final class SimulatedProcess {
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(self.toString());
-        for (Bucket bucket : replica.store().buckets()) {
+        for (Bucket bucket : replica.store().engine().buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore store)) {
                 text.append(", ").append(store.status());
                 for (int id : world.partitioning().partitionsOf(bucket.bucketId())) {

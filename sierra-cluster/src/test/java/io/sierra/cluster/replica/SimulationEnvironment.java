@@ -1,13 +1,13 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Hello;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import io.sierra.cluster.sim.VirtualTimeScheduler;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -26,9 +26,9 @@ record SimulationEnvironment(
         int threads,
         StoreOptions options,
         boolean compresses,
-        SegmentLengths lengths,
-        ReplicaLimits limits,
-        Times times,
+        SegmentSizeThresholds lengths,
+        ReplicaMemoryLimits limits,
+        ReplicationTimeouts times,
         VirtualTimeScheduler time,
         RandomGenerator random,
         SimulationTrace trace) {
@@ -52,21 +52,21 @@ record SimulationEnvironment(
                         /* maxMappings= */ 200,
                         random.nextBoolean() ? 0 : Long.MAX_VALUE,
                         /* eraseDelayMillis= */ random.nextInt(2_000));
-        SegmentLengths lengths =
-                new SegmentLengths(
+        SegmentSizeThresholds lengths =
+                new SegmentSizeThresholds(
                         random.nextInt(50_000, 100_000),
                         random.nextInt(50_000, 100_000),
                         random.nextInt(4) == 0 ? random.nextInt(10, 100) : Integer.MAX_VALUE,
                         random.nextInt(1, 12));
-        ReplicaLimits product = ReplicaLimits.of(partitions, threads, segmentBytes);
-        ReplicaLimits limits =
-                new ReplicaLimits(
+        ReplicaMemoryLimits product = ReplicaMemoryLimits.of(partitions, threads, segmentBytes);
+        ReplicaMemoryLimits limits =
+                new ReplicaMemoryLimits(
                         random.nextInt(1 << random.nextInt(1, 18)),
                         product.pendingBytes(),
                         product.messageBytes());
-        Times usual = Times.DEFAULT;
-        Times times =
-                new Times(
+        ReplicationTimeouts usual = ReplicationTimeouts.DEFAULT;
+        ReplicationTimeouts times =
+                new ReplicationTimeouts(
                         usual.heartbeat(),
                         usual.idleHeartbeat(),
                         usual.election(),
@@ -135,8 +135,8 @@ record SimulationEnvironment(
         return options.partitioning();
     }
 
-    Hello.Layout layout() {
-        return new Hello.Layout(partitioning().partitionCount(), options.segmentSizeBytes());
+    Handshake.Layout layout() {
+        return new Handshake.Layout(partitioning().partitionCount(), options.segmentSizeBytes());
     }
 
     /** Returns true with a probability of 1 in {@code times}. */

@@ -13,22 +13,24 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.EventStore;
+import io.sierra.storage.ErasurePayloads;
 import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
-import io.sierra.storage.bucket.SegmentLengths;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
@@ -95,8 +97,9 @@ final class StoreBackedLogTest {
         disk.mount("/mnt", mount);
         InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
         try (ManuallySteppedReplica replica =
-                ManuallySteppedReplica.open(disk, OPTIONS, SegmentLengths.DEFAULT, clock, random)) {
-            BucketStore bucket = replica.store().buckets().getFirst().store();
+                ManuallySteppedReplica.open(
+                        disk, OPTIONS, SegmentSizeThresholds.DEFAULT, clock, random)) {
+            BucketStore bucket = replica.store().engine().buckets().getFirst().store();
             StoreBackedLog writer = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
             bucket.onAppended(writer::noteAdded);
             while (bucket.status().segments() < 3) {
@@ -106,15 +109,17 @@ final class StoreBackedLogTest {
                 }
             }
             new Archiver(
-                            replica.store(),
+                            replica.store().engine(),
                             disk,
                             new ArchiveOptions("/mnt", Duration.ZERO),
                             clock,
-                            Duration.ZERO)
+                            new ArchiveGracePeriod(Duration.ZERO, System::nanoTime))
                     .moveWhatIsDue();
             assertThat(bucket.archive().has(0)).isTrue();
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
-            while (!bucket.replicatedLogs().isAtHand(0, 2)) { // located, but not in memory
+            while (!bucket.replicatedLogs()
+                    .history()
+                    .isLocated(0, 2)) { // located, but not in memory
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
             }
 
@@ -151,13 +156,13 @@ final class StoreBackedLogTest {
         return ManuallySteppedReplica.open(
                 disk,
                 OPTIONS,
-                SegmentLengths.DEFAULT,
+                SegmentSizeThresholds.DEFAULT,
                 () -> Instant.ofEpochMilli(nowMillis),
                 random);
     }
 
     private static BucketStore bucketOf(ManuallySteppedReplica replica) {
-        return replica.store().buckets().getFirst().store();
+        return replica.store().engine().buckets().getFirst().store();
     }
 
     private StoreBackedLog logWithEvents(BucketStore bucket, int count) throws IOException {
@@ -177,7 +182,7 @@ final class StoreBackedLogTest {
     }
 
     @Test
-    void lostRun_isStoredWithoutTheLocalEvents_andSentOnlyIfAllowed() throws IOException {
+    void lostRun_isStoredWithoutTheLocalEvents_andSent() throws IOException {
         try (ManuallySteppedReplica replica = open()) {
             BucketStore bucket = bucketOf(replica);
             StoreBackedLog log = logWithEvents(bucket, 2);
@@ -193,8 +198,6 @@ final class StoreBackedLogTest {
                     .containsExactly(new LostEntries.Versions(key.high(), key.low(), 2, 3));
             assertThat(log.entriesFrom(1)).hasSize(2).noneMatch(ReplicaLog.Entry::isLost);
             assertThat(log.termAt(5)).isNegative();
-            assertThat(log.toSend(stored)).isEmpty();
-            log.allowLostRuns(true);
             assertThat(log.toSend(stored)).hasSize(1);
         }
     }
@@ -278,7 +281,7 @@ final class StoreBackedLogTest {
                         ManuallySteppedReplica.open(
                                 disk,
                                 OPTIONS,
-                                SegmentLengths.DEFAULT,
+                                SegmentSizeThresholds.DEFAULT,
                                 () -> Instant.ofEpochMilli(nowMillis),
                                 random)) {
             StoreBackedLog log = logWithEvents(bucketOf(follower), 0);
@@ -307,16 +310,16 @@ final class StoreBackedLogTest {
                 ManuallySteppedReplica.open(
                         new MemoryDevice(),
                         OPTIONS,
-                        SegmentLengths.DEFAULT,
+                        SegmentSizeThresholds.DEFAULT,
                         () -> Instant.ofEpochMilli(nowMillis),
                         random)) {
-            BucketStore bucket = replica.store().buckets().getFirst().store();
+            BucketStore bucket = replica.store().engine().buckets().getFirst().store();
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
             bucket.onAppended(log::noteAdded);
             PartitionKey key = PERSON.defaultPartitionKey();
             append(bucket, log, key, PERSON, SECRET.getBytes(UTF_8));
-            byte[] tombstone = Erasure.payload(PERSON, key, 0, 0, 0, 0, /* user= */ null);
-            append(bucket, log, Erasure.keyOf(0), Erasure.STREAM, tombstone);
+            byte[] tombstone = ErasurePayloads.of(PERSON, key, 0, 0, 0, 0);
+            append(bucket, log, Tombstone.keyOf(0), Tombstone.STREAM, tombstone);
             for (int i = 0; i < 5; i++) {
                 nowMillis += HOUR;
                 bucket.runMaintenance();
@@ -336,7 +339,7 @@ final class StoreBackedLogTest {
     @Test
     void guessedEnd_isFoundOnceItsFileIsAvailableAgain() throws IOException {
         FaultyDevice disk = new FaultyDevice(new MemoryDevice());
-        try (EventStore store = EventStore.openReplica(disk, OPTIONS)) {
+        try (StoreEngine store = StoreEngine.openReplica(disk, OPTIONS, InstantSource.system())) {
             BucketStore bucket = store.bucket(0);
             assertThat(logWithEvents(bucket, 0).write(1, List.of(lost(5, 0)))).isOne();
             bucket.write();
@@ -351,7 +354,7 @@ final class StoreBackedLogTest {
                             /* times= */ 1_000,
                             () -> {
                                 if (isExhausted.get() && Thread.currentThread().equals(reader)) {
-                                    throw new UnreachableException("Too many open files");
+                                    throw new StorageUnavailableException("Too many open files");
                                 }
                             });
             assertThat(log.guessedFrom()).isZero();

@@ -3,7 +3,7 @@ package io.sierra.cluster.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
@@ -55,6 +55,8 @@ final class AppendCodecTest {
                 new Failure.WriteFailed(7, "I/O error"),
                 new Failure.WriteDelayed(8),
                 new Failure.PartitionUnreachable(6),
+                new Failure.NoMajority(),
+                new Failure.UnconfirmedUsers(),
                 new Failure.NoLeader(9),
                 new Failure.OutcomeUnknown(10),
                 new Failure.ReadFailed("gone"),
@@ -130,7 +132,7 @@ final class AppendCodecTest {
     @ParameterizedTest
     @MethodSource("commands")
     void command_roundTrips(Command.Write command) {
-        assertThat(copy(command, CommandCodec::write, CommandCodec::read))
+        assertThat(copy(command, ForwardedAppendCodec::write, ForwardedAppendCodec::read))
                 .usingRecursiveComparison()
                 .withEqualsForType(Arrays::equals, byte[].class)
                 .isEqualTo(command);
@@ -170,14 +172,15 @@ final class AppendCodecTest {
         assertThat(HexFormat.of().formatHex(append(command, false))).isEqualTo(bytes);
         assertThat(HexFormat.of().formatHex(append(command, true))).isEqualTo(bytes + "01");
         for (boolean reportsIdConflictLast : new boolean[] {false, true}) {
-            assertThat(RouterMessage.read(append(command, reportsIdConflictLast)))
+            assertThat(AppendForwardingMessage.read(append(command, reportsIdConflictLast)))
                     .extracting("reportsIdConflictLast")
                     .isEqualTo(reportsIdConflictLast);
         }
     }
 
     private static byte[] append(Command.Write command, boolean reportsIdConflictLast) {
-        return new RouterMessage.Append(8, 9, 10, command, reportsIdConflictLast).toBytes();
+        return new AppendForwardingMessage.Append(8, 9, 10, command, reportsIdConflictLast)
+                .toBytes();
     }
 
     @Test
@@ -190,8 +193,8 @@ final class AppendCodecTest {
                         List.of(new AppendedEvent(new EventId(1, 2), StreamId.of("s"), 6, 7)));
         AppendResult refused = new AppendResult.Refused(new Failure.MailboxFull(4));
         MessageWriter out = new MessageWriter(1).code(MessageKinds.APPEND_ANSWERS);
-        new RouterMessage.Response(5, 8, 9, 10, appended).write(out);
-        new RouterMessage.Response(5, 8, 11, 0, refused).write(out);
+        new AppendForwardingMessage.Response(5, 8, 9, 10, appended).write(out);
+        new AppendForwardingMessage.Response(5, 8, 11, 0, refused).write(out);
 
         assertThat(HexFormat.of().formatHex(out.toBytes()))
                 .isEqualTo(
@@ -215,8 +218,8 @@ final class AppendCodecTest {
                                     return (int) out.toBytes()[0];
                                 }))
                 .containsExactly(
-                        1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 23, 14, 15, 22, 16, 17, 18,
-                        19, 20, 21);
+                        1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 23, 14, 15, 22, 24, 25, 16,
+                        17, 18, 19, 20, 21);
     }
 
     @Test
@@ -229,7 +232,8 @@ final class AppendCodecTest {
                         Arrays.copyOf(message, 5),
                         Arrays.copyOf(message, 60),
                         Arrays.copyOf(message, message.length - 1))) {
-            assertThatIllegalArgumentException().isThrownBy(() -> RouterMessage.read(wrong));
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> AppendForwardingMessage.read(wrong));
         }
     }
 }

@@ -49,7 +49,7 @@ final class AppendRouterConcurrencyTest {
                                 log.execute(() -> process(request));
                                 return null;
                             },
-                            (_, _, _) -> null,
+                            (_, _) -> true,
                             this::send,
                             new AllVisible(),
                             Duration.ofSeconds(30),
@@ -73,7 +73,7 @@ final class AppendRouterConcurrencyTest {
         }
     }
 
-    private static final class AllVisible implements Visibility {
+    private static final class AllVisible implements CommitVisibility {
         @Override
         public long confirmedEnd(int partitionId) {
             return 0;

@@ -98,12 +98,12 @@ final class AppendRouterTest {
     @Test
     void appendDeferredByCompatibilityCheck_isSentLaterInOrder() {
         leadAndServe(second);
-        node.gateFailure = new Failure.NoLeader(PARTITION);
+        node.isGateOpen = false;
         List<AppendRequest> requests = offer(2);
         node.pass(TICK);
         assertThat(node.sent).isEmpty();
 
-        node.gateFailure = null;
+        node.isGateOpen = true;
         node.pass(TICK);
         for (AppendRequest request : requests) {
             node.deliverTo(second);
@@ -114,35 +114,20 @@ final class AppendRouterTest {
     }
 
     @Test
-    void appendRejectedByCompatibilityCheck_onEitherNode_isNotStored() {
-        Failure refusal = new Failure.InvalidArgument("not until node 2 is upgraded");
+    void appendDeferredByTheLeader_isStoredLater() {
         leadAndServe(second);
-        second.gateFailure = refusal;
-        AppendRequest forwarded = offer();
+        second.isGateOpen = false;
+        AppendRequest request = offer();
         node.deliverTo(second);
         second.deliverTo(node);
-        assertThat(client.answerTo(forwarded)).isEqualTo(new AppendResult.Refused(refusal));
-
-        node.gateFailure = new Failure.NoLeader(PARTITION);
-        AppendRequest held = offer();
-        node.gateFailure = refusal;
-        node.pass(TICK);
-        assertThat(client.answerTo(held)).isEqualTo(new AppendResult.Refused(refusal));
-        assertThat(node.router.offer(client.append(PARTITION))).isEqualTo(refusal);
-        assertThat(node.sent).isEmpty();
         assertThat(second.accepted).isEmpty();
-    }
 
-    @Test
-    void retryRejectedByCompatibilityCheck_hasUnknownOutcome() {
-        leadAndServe(second);
-        AppendRequest request = offer();
-        node.gateFailure = new Failure.InvalidArgument("not until node 2 is upgraded");
-        lead(third);
-        node.pass(RouterTestNode.TIMEOUT);
-
-        assertThat(client.answerTo(request))
-                .isEqualTo(new AppendResult.Refused(new Failure.OutcomeUnknown(PARTITION)));
+        second.isGateOpen = true;
+        node.pass(TICK);
+        node.deliverTo(second);
+        AppendResult result = second.store(0);
+        second.deliverTo(node);
+        assertThat(client.answerTo(request)).isEqualTo(result);
     }
 
     @Test

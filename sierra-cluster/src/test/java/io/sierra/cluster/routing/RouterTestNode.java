@@ -39,8 +39,8 @@ final class RouterTestNode {
     /** Failure with which the local log rejects appends; null to accept them. */
     @Nullable Failure refusal;
 
-    /** Failure that the {@link AppendGate} returns; null to let appends pass. */
-    @Nullable Failure gateFailure;
+    /** Whether the {@link AppendFeatureGate} lets appends pass. */
+    boolean isGateOpen = true;
 
     /** Messages that this node has sent and that await delivery. */
     final Deque<Sent> sent = new ArrayDeque<>();
@@ -55,7 +55,7 @@ final class RouterTestNode {
 
     RouterTestNode(int index) {
         this.index = index;
-        Arrays.fill(leaders, Leaders.NONE);
+        Arrays.fill(leaders, LeaderLookup.NONE);
         Random random = new Random(index);
         router =
                 new AppendRouter(
@@ -63,7 +63,7 @@ final class RouterTestNode {
                         index,
                         partitionId -> leaders[partitionId],
                         this::accept,
-                        (_, _, _) -> gateFailure,
+                        (_, _) -> isGateOpen,
                         this::send,
                         new TestVisibility(),
                         TIMEOUT,
@@ -86,7 +86,7 @@ final class RouterTestNode {
         return canSend;
     }
 
-    private final class TestVisibility implements Visibility {
+    private final class TestVisibility implements CommitVisibility {
         @Override
         public long confirmedEnd(int partitionId) {
             return visibleEnd;

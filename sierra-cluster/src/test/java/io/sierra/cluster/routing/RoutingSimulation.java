@@ -2,7 +2,6 @@ package io.sierra.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.internal.RoutedAppend;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -37,7 +36,7 @@ final class RoutingSimulation {
     private final List<EventId> log = new ArrayList<>();
     private final Deque<Unconfirmed> unconfirmed = new ArrayDeque<>();
     private int confirmedEnd;
-    private int leader = Leaders.NONE;
+    private int leader = LeaderLookup.NONE;
     private boolean isHealed;
 
     private record Unconfirmed(AppendRequest request, int sequence) {}
@@ -139,9 +138,9 @@ final class RoutingSimulation {
     }
 
     private void changeLeader(int newLeader) {
-        if (leader != Leaders.NONE) {
+        if (leader != LeaderLookup.NONE) {
             RouterTestNode old = nodes.get(leader);
-            leader = Leaders.NONE;
+            leader = LeaderLookup.NONE;
             for (Unconfirmed next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
                 old.accepted.addFirst(next.request());
                 old.refuse(new Failure.OutcomeUnknown(PARTITION));

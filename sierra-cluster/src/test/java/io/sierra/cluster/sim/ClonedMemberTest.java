@@ -2,11 +2,11 @@ package io.sierra.cluster.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.CopyLimits;
-import io.sierra.cluster.partition.LogPoint;
-import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +17,8 @@ final class ClonedMemberTest {
     private static final int HISTORY = 2_000;
     private static final int HEARTBEAT_MILLIS = 100;
 
-    private final CopyLimits limits = new CopyLimits(/* maxPartitions= */ 1, Long.MAX_VALUE);
+    private final LogCopyThrottle limits =
+            new LogCopyThrottle(/* maxPartitions= */ 1, Long.MAX_VALUE);
     private final Partition partition = new Partition(limits);
 
     @ParameterizedTest
@@ -77,7 +78,7 @@ final class ClonedMemberTest {
         if (isVoter) {
             log.writeConfiguration(
                     log.end().term(),
-                    new Configuration(
+                    new VoterConfiguration(
                             List.of(partition.leader.member, partition.joining.member), 0));
         }
         partition.joining.install(partition.leader.crashImage(), partition.stage.now());
@@ -91,7 +92,7 @@ final class ClonedMemberTest {
         assertAnswer(partition.offer(committed, List.of(), committed), /* ok= */ true, committed);
     }
 
-    private static void assertAnswer(Message.Ack ack, boolean ok, long match) {
+    private static void assertAnswer(ReplicationMessage.Ack ack, boolean ok, long match) {
         assertThat(ack.ok()).isEqualTo(ok);
         assertThat(ack.match()).isEqualTo(match);
     }
@@ -105,7 +106,7 @@ final class ClonedMemberTest {
         private int events;
         private long rounds;
 
-        Partition(CopyLimits limits) {
+        Partition(LogCopyThrottle limits) {
             leader.copyLimits = limits;
             stage.crash(leader);
             joining.crash();
@@ -138,8 +139,8 @@ final class ClonedMemberTest {
         private void deliverAll() {
             do {
                 stage.sync(leader);
-                for (Message message : stage.inFlight(leader, joining)) {
-                    if (message instanceof Message.Append append) {
+                for (ReplicationMessage message : stage.inFlight(leader, joining)) {
+                    if (message instanceof ReplicationMessage.Append append) {
                         entriesSent += append.entries().size();
                     }
                 }
@@ -149,18 +150,19 @@ final class ClonedMemberTest {
         }
 
         /** Returns the new member's answer to an APPEND. */
-        Message.Ack offer(long previous, List<ReplicaLog.Entry> entries, long commitIndex) {
+        ReplicationMessage.Ack offer(
+                long previous, List<ReplicaLog.Entry> entries, long commitIndex) {
             stage.dropAll();
             joining.replica.onMessage(
                     stage.now(),
                     leader.member,
-                    new Message.Append(
+                    new ReplicationMessage.Append(
                             leader.replica.term(),
-                            new Message.Round(++rounds, stage.now()),
-                            new LogPoint(leader.log.termAt(previous), previous),
+                            new ReplicationMessage.Round(++rounds, stage.now()),
+                            new TermIndex(leader.log.termAt(previous), previous),
                             entries,
                             commitIndex));
-            return (Message.Ack) stage.inFlight(joining, leader).getFirst();
+            return (ReplicationMessage.Ack) stage.inFlight(joining, leader).getFirst();
         }
     }
 }

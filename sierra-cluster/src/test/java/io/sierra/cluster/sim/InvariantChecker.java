@@ -1,10 +1,10 @@
 package io.sierra.cluster.sim;
 
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +20,7 @@ final class InvariantChecker {
     private final Map<Long, String> leaderships = new HashMap<>();
 
     /** By entry: the hash of the log up to that entry. */
-    private final Map<LogPoint, Long> written = new HashMap<>();
+    private final Map<TermIndex, Long> written = new HashMap<>();
 
     /** By index: the hash of the committed log up to that index. */
     private final List<Long> confirmed = new ArrayList<>();
@@ -37,10 +37,10 @@ final class InvariantChecker {
     private final Map<Long, Long> erasures = new HashMap<>();
 
     /** By entry: the index of the first committed trim that expires it; survives rollbacks. */
-    private final Map<LogPoint, Long> expiries = new HashMap<>();
+    private final Map<TermIndex, Long> expiries = new HashMap<>();
 
     /** Entries that some replica has compacted into an expired range. */
-    private final Set<LogPoint> gone = new HashSet<>();
+    private final Set<TermIndex> gone = new HashSet<>();
 
     private int runsSent;
     private int runsCut;
@@ -63,7 +63,7 @@ final class InvariantChecker {
 
     /** Checks and records a written entry; returns the hash of the log including that entry. */
     long written(long index, SimulatedEntry entry, long hashBefore) {
-        LogPoint point = new LogPoint(entry.term(), index);
+        TermIndex point = new TermIndex(entry.term(), index);
         if (entry.isGone()) {
             if (!expiries.containsKey(point)) {
                 throw violation("entry %d is gone without a confirmed order".formatted(index));
@@ -83,13 +83,13 @@ final class InvariantChecker {
     }
 
     /** Returns true if some replica has compacted this entry, which frees its event id. */
-    boolean isForgotten(LogPoint point) {
+    boolean isForgotten(TermIndex point) {
         return gone.contains(point);
     }
 
     private boolean isForgotten(long confirmedIndex) {
         long term = confirmedEntries.get((int) confirmedIndex - 1).term();
-        return isForgotten(new LogPoint(term, confirmedIndex));
+        return isForgotten(new TermIndex(term, confirmedIndex));
     }
 
     /** Checks that a term has only one leader, and that it has all committed entries. */
@@ -156,7 +156,7 @@ final class InvariantChecker {
         for (long index : expiry.indexes()) {
             SimulatedEntry entry = log.entryAt(index);
             if (entry.eventId() > 0 && entry.erases() == 0 && entry.expiry() == null) {
-                expiries.putIfAbsent(new LogPoint(entry.term(), index), tombstone);
+                expiries.putIfAbsent(new TermIndex(entry.term(), index), tombstone);
                 if (!isRolledBack) {
                     erasures.merge(index, tombstone, Math::min);
                 }
@@ -170,10 +170,10 @@ final class InvariantChecker {
     }
 
     /** Checks that a message carries no contents that its sender knows to be erased. */
-    void sent(Message message, long watermark) {
-        if (message instanceof Message.Append append) {
+    void sent(ReplicationMessage message, long watermark) {
+        if (message instanceof ReplicationMessage.Append append) {
             sent(append.previous().index(), append.entries(), watermark);
-        } else if (message instanceof Message.Fetched fetched) {
+        } else if (message instanceof ReplicationMessage.Fetched fetched) {
             sent(fetched.previous().index(), fetched.entries(), watermark);
         }
     }
@@ -238,7 +238,7 @@ final class InvariantChecker {
     }
 
     /** Checks that a configuration change adds or removes at most one voter. */
-    void configured(Configuration before, Configuration after) {
+    void configured(VoterConfiguration before, VoterConfiguration after) {
         Set<Member> changed = new HashSet<>(before.voters());
         changed.removeAll(after.voters());
         Set<Member> added = new HashSet<>(after.voters());
@@ -311,9 +311,9 @@ final class InvariantChecker {
         return confirmed.size();
     }
 
-    Optional<Configuration> committedConfiguration() {
+    Optional<VoterConfiguration> committedConfiguration() {
         for (SimulatedEntry entry : confirmedEntries.reversed()) {
-            Configuration configuration = entry.configuration();
+            VoterConfiguration configuration = entry.configuration();
             if (configuration != null) {
                 return Optional.of(configuration);
             }

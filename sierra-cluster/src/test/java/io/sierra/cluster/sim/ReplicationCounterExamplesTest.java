@@ -3,12 +3,12 @@ package io.sierra.cluster.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
-import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
 import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
@@ -30,8 +30,10 @@ final class ReplicationCounterExamplesTest {
     private final SimulatedNode b = stage.b;
     private final SimulatedNode c = stage.c;
 
-    private static List<Message> acks(List<Message> messages) {
-        return messages.stream().filter(message -> message instanceof Message.Ack).toList();
+    private static List<ReplicationMessage> acks(List<ReplicationMessage> messages) {
+        return messages.stream()
+                .filter(message -> message instanceof ReplicationMessage.Ack)
+                .toList();
     }
 
     @Test // rule M7 in replication.md
@@ -39,7 +41,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, c);
         stage.append(a, 1);
         stage.exchange(a, c);
-        LogPoint floor = c.log.end();
+        TermIndex floor = c.log.end();
         stage.dropAll();
         c.loseDisk(c.member.incarnation());
         c.start(stage.now());
@@ -53,7 +55,7 @@ final class ReplicationCounterExamplesTest {
 
     @Test // rule M7 in replication.md
     void replicaThatIsCopyingItsDeletedLogAgain_doesNotCampaign() {
-        c.replica.setFloor(new LogPoint(1, 5));
+        c.replica.setFloor(new TermIndex(1, 5));
         stage.campaign(c, b);
         assertThat(stage.isLeading(c)).isFalse();
     }
@@ -118,9 +120,8 @@ final class ReplicationCounterExamplesTest {
         stage.crash(b);
         stage.elect(a, c);
         stage.elect(b, c);
-        assertThat(List.of(Terms.ownerOf(term), Terms.ownerOf(a.replica.term())))
-                .containsExactly(1, 0);
-        assertThat(Terms.ownerOf(b.replica.term())).isEqualTo(1);
+        assertThat(List.of(ownerOf(term), ownerOf(a.replica.term()))).containsExactly(1, 0);
+        assertThat(ownerOf(b.replica.term())).isEqualTo(1);
     }
 
     @Test // counterexample x3 in replication.md
@@ -179,7 +180,7 @@ final class ReplicationCounterExamplesTest {
 
     @Test // counterexample x6 in replication.md
     void longerLogOfEarlierTerm_losesToLogOfLaterTerm() {
-        assertThat(new LogPoint(1, 9)).isLessThan(new LogPoint(2, 1));
+        assertThat(new TermIndex(1, 9)).isLessThan(new TermIndex(2, 1));
         stage.elect(a, b);
         stage.append(a, 1);
         stage.append(a, 2);
@@ -226,14 +227,14 @@ final class ReplicationCounterExamplesTest {
         stage.sync(a);
         stage.elect(b, c);
         long term = b.replica.term();
-        Message.Round round = new Message.Round(1, stage.now());
+        ReplicationMessage.Round round = new ReplicationMessage.Round(1, stage.now());
         a.replica.onMessage(
                 stage.now(),
                 b.member,
-                new Message.Append(term, round, new LogPoint(0, 1), List.of(), 3));
+                new ReplicationMessage.Append(term, round, new TermIndex(0, 1), List.of(), 3));
         a.settle(stage.now());
         stage.sync(a);
-        Message.Ack ack = (Message.Ack) acks(stage.inFlight(a, b)).getFirst();
+        ReplicationMessage.Ack ack = (ReplicationMessage.Ack) acks(stage.inFlight(a, b)).getFirst();
         assertThat(ack.ok()).isTrue();
         assertThat(ack.match()).isEqualTo(1);
         assertThat(a.replica.watermark()).isEqualTo(1);
@@ -244,7 +245,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.pass(100);
         stage.tick(a);
-        Message late = stage.inFlight(a, b).getFirst();
+        ReplicationMessage late = stage.inFlight(a, b).getFirst();
         stage.append(a, 1);
         stage.exchange(a, b);
         long end = b.log.size();
@@ -259,19 +260,19 @@ final class ReplicationCounterExamplesTest {
         stage.elect(b, c);
         stage.append(b, 1);
         long index = b.log.indexOf(1);
-        Message.Round round = new Message.Round(1, stage.now());
+        ReplicationMessage.Round round = new ReplicationMessage.Round(1, stage.now());
         a.replica.onMessage(
                 stage.now(),
                 b.member,
-                new Message.Append(
+                new ReplicationMessage.Append(
                         b.replica.term(),
                         round,
-                        new LogPoint(b.replica.term(), index - 1),
+                        new TermIndex(b.replica.term(), index - 1),
                         b.log.entriesFrom(index),
                         0));
         a.settle(stage.now());
         stage.sync(a);
-        assertThat(((Message.Ack) acks(stage.inFlight(a, b)).getFirst()).ok()).isFalse();
+        assertThat(((ReplicationMessage.Ack) acks(stage.inFlight(a, b)).getFirst()).ok()).isFalse();
         assertThat(a.log.indexOf(1)).isZero();
     }
 
@@ -282,16 +283,17 @@ final class ReplicationCounterExamplesTest {
         stage.elect(b, c);
         stage.elect(a, c);
         // C acknowledges the old entry, but not yet the entry of the new term.
-        Message.Round round = new Message.Round(1, stage.now());
+        ReplicationMessage.Round round = new ReplicationMessage.Round(1, stage.now());
         a.replica.onMessage(
                 stage.now(),
                 c.member,
-                new Message.Ack(a.replica.term(), round, a.replica.term(), true, first, first));
+                new ReplicationMessage.Ack(
+                        a.replica.term(), round, a.replica.term(), true, first, first));
         stage.sync(a);
         assertThat(a.replica.watermark()).isLessThan(first);
     }
 
-    private Configuration configurationOf(SimulatedNode node) {
+    private VoterConfiguration configurationOf(SimulatedNode node) {
         return node.log.configuration();
     }
 
@@ -470,7 +472,7 @@ final class ReplicationCounterExamplesTest {
         stage.deliver(a, b, message -> entriesIn(message) == 0); // rejected, as B lacks the event
         stage.deliver(a, b, message -> entriesIn(message) > 0);
         stage.sync(b);
-        stage.deliver(b, a, message -> message instanceof Message.Ack ack && ack.ok());
+        stage.deliver(b, a, message -> message instanceof ReplicationMessage.Ack ack && ack.ok());
         stage.deliver(b, a);
         stage.exchange(a, b);
         stage.append(a, 2);
@@ -525,8 +527,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.isLeading(a)).isFalse();
     }
 
-    private static int entriesIn(Message message) {
-        return message instanceof Message.Append append ? append.entries().size() : 0;
+    private static int entriesIn(ReplicationMessage message) {
+        return message instanceof ReplicationMessage.Append append ? append.entries().size() : 0;
     }
 
     @Test // rule D1 in replication.md
@@ -579,7 +581,6 @@ final class ReplicationCounterExamplesTest {
     @Test // rule S2 in replication.md
     void idleLeader_survivesOneLostHeartbeat() {
         stage.elect(a, b);
-        a.replica.setResting(true);
         stage.exchange(a, b);
         stage.exchange(a, c);
         stage.exchange(a, b);
@@ -630,7 +631,7 @@ final class ReplicationCounterExamplesTest {
     void voterCountReducedDuringBootstrap_partitionStillAcceptsAppends() {
         stage.elect(a, b);
         List<Member> all = List.of(a.member, b.member, c.member);
-        a.log.writeConfiguration(a.replica.term(), new Configuration(all, /* serveFrom= */ 5));
+        a.log.writeConfiguration(a.replica.term(), new VoterConfiguration(all, /* serveFrom= */ 5));
         a.replica.onAppended(stage.now());
         stage.exchange(a, b);
         assertThat(a.replica.isServing()).isFalse();
@@ -676,7 +677,9 @@ final class ReplicationCounterExamplesTest {
         a.replica.setFullNodes(stage.now(), Set.of(b.index));
         a.replica.handOver(stage.now());
         assertThat(stage.inFlight(a, b)).isEmpty();
-        assertThat(stage.inFlight(a, c)).hasOnlyElementsOfType(Message.Campaign.class).hasSize(1);
+        assertThat(stage.inFlight(a, c))
+                .hasOnlyElementsOfType(ReplicationMessage.Campaign.class)
+                .hasSize(1);
     }
 
     @Test // rule S3 in replication.md
@@ -696,10 +699,12 @@ final class ReplicationCounterExamplesTest {
         stage.elect(b, c);
         stage.exchange(b, a);
         long term = b.replica.term();
-        a.replica.onMessage(stage.now(), b.member, new Message.Campaign(term));
+        a.replica.onMessage(stage.now(), b.member, new ReplicationMessage.Campaign(term));
         a.settle(stage.now());
         stage.sync(a);
-        assertThat(stage.inFlight(a, c)).hasOnlyElementsOfType(Message.Probe.class).isNotEmpty();
+        assertThat(stage.inFlight(a, c))
+                .hasOnlyElementsOfType(ReplicationMessage.Probe.class)
+                .isNotEmpty();
         assertThat(a.replica.term()).isEqualTo(term);
     }
 
@@ -711,7 +716,7 @@ final class ReplicationCounterExamplesTest {
         stage.append(a, 1);
         stage.deliver(a, b);
         long next = a.replica.term() + c.index; // the next term that C owns
-        b.replica.onMessage(stage.now(), c.member, new Message.Prepare(next));
+        b.replica.onMessage(stage.now(), c.member, new ReplicationMessage.Prepare(next));
         stage.sync(b);
         assertThat(b.log.indexOf(1)).isPositive();
         assertThat(acks(stage.inFlight(b, a))).isEmpty();
@@ -739,7 +744,7 @@ final class ReplicationCounterExamplesTest {
             stage.sync(a);
             refusals +=
                     acks(stage.inFlight(a, b)).stream()
-                            .filter(ack -> !((Message.Ack) ack).ok())
+                            .filter(ack -> !((ReplicationMessage.Ack) ack).ok())
                             .count();
             stage.deliver(a, b);
         }
@@ -820,7 +825,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
-        Message late = stage.inFlight(a, b).getLast();
+        ReplicationMessage late = stage.inFlight(a, b).getLast();
         assertThat(entriesIn(late)).isEqualTo(1);
         stage.exchange(a, b);
         stage.erase(a, 2, /* erasedEvent= */ 1);
@@ -863,7 +868,8 @@ final class ReplicationCounterExamplesTest {
         stage.exchange(a, b);
         stage.elect(b, c);
         appendAll(b, 3, 5);
-        Configuration voters = new Configuration(List.of(b.member, a.member, c.member), 0);
+        VoterConfiguration voters =
+                new VoterConfiguration(List.of(b.member, a.member, c.member), 0);
         b.log.writeConfiguration(b.replica.term(), voters);
         appendAll(b, 6, 7);
         stage.erase(b, 8, /* erasedEvent= */ 6);
@@ -893,10 +899,11 @@ final class ReplicationCounterExamplesTest {
             assertThat(stage.isLeading(a)).isTrue();
         }
         assertThat(stage.history.runsSent()).isEqualTo(1);
-        assertThat(((Message.Ack) stage.inFlight(c, a).getLast()).match()).isEqualTo(a.log.size());
+        assertThat(((ReplicationMessage.Ack) stage.inFlight(c, a).getLast()).match())
+                .isEqualTo(a.log.size());
         stage.pass(100);
         stage.tick(a);
-        assertThat(((Message.Append) stage.inFlight(a, c).getLast()).previous())
+        assertThat(((ReplicationMessage.Append) stage.inFlight(a, c).getLast()).previous())
                 .isEqualTo(a.log.end());
     }
 
@@ -958,7 +965,7 @@ final class ReplicationCounterExamplesTest {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
-        Message late = stage.inFlight(a, b).getLast();
+        ReplicationMessage late = stage.inFlight(a, b).getLast();
         assertThat(entriesIn(late)).isEqualTo(1);
         appendAll(a, 2, 3);
         makeRuns(a, b, 1, 3);
@@ -1066,14 +1073,20 @@ final class ReplicationCounterExamplesTest {
         }
         makeRuns(a, b, 1, 6);
         long term = a.replica.term();
-        LogPoint beforeRun = new LogPoint(a.log.termAt(2), 2);
-        Message.Round round = new Message.Round(1, stage.now());
+        TermIndex beforeRun = new TermIndex(a.log.termAt(2), 2);
+        ReplicationMessage.Round round = new ReplicationMessage.Round(1, stage.now());
         c.replica.onMessage(
                 stage.now(),
                 a.member,
-                new Message.Append(term, round, beforeRun, a.log.entriesFrom(3), a.log.size()));
+                new ReplicationMessage.Append(
+                        term, round, beforeRun, a.log.entriesFrom(3), a.log.size()));
         assertThat(c.log.size()).isEqualTo(third + 1);
         stage.exchange(a, c);
         assertThat(c.replica.divergedFrom()).isEqualTo(third);
+    }
+
+    /** Returns the index of the only node that may lead in a term. */
+    private static int ownerOf(long term) {
+        return (int) (term % ElectionTerms.MAX_NODES);
     }
 }

@@ -2,11 +2,11 @@ package io.sierra.cluster.sim;
 
 import static io.sierra.cluster.sim.SimulatedLog.UNLIMITED;
 
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
 import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.storage.SimulationTrace;
 import java.util.ArrayList;
@@ -109,7 +109,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         List<Member> founders =
                 nodes.stream().limit(grows ? 1 : replicas).map(node -> node.member).toList();
         SimulatedEntry first =
-                new SimulatedEntry(0, 0, new Configuration(founders, /* serveFrom= */ 0));
+                new SimulatedEntry(0, 0, new VoterConfiguration(founders, /* serveFrom= */ 0));
         for (SimulatedNode node : nodes) {
             if (founders.contains(node.member)) {
                 node.log.write(1, List.of(first));
@@ -310,7 +310,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     }
 
     /** Returns true if all voters have their disks and the quorum can survive losing one. */
-    private boolean isWholeFor(Configuration configuration) {
+    private boolean isWholeFor(VoterConfiguration configuration) {
         return configuration.voters().isEmpty()
                 || (configuration.voters().size() >= 3
                         && configuration.voters().stream()
@@ -377,8 +377,9 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     // ---- Network and disks
 
     @Override
-    public void send(SimulatedNode from, Member to, Message sent) {
-        Message message = hasExpiry && random.nextBoolean() ? withWholeRun(sent, from.log) : sent;
+    public void send(SimulatedNode from, Member to, ReplicationMessage sent) {
+        ReplicationMessage message =
+                hasExpiry && random.nextBoolean() ? withWholeRun(sent, from.log) : sent;
         SimulatedNode receiver = nodes.get(to.node());
         if (!links.isOpen(from.index, to.node()) || random.nextInt(100) < lossPercent) {
             return;
@@ -392,19 +393,20 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     }
 
     /** Extends a message to the start of its first expired range, which the receiver must split. */
-    private static Message withWholeRun(Message message, SimulatedLog log) {
-        if (!(message instanceof Message.Append append) || append.entries().isEmpty()) {
+    private static ReplicationMessage withWholeRun(ReplicationMessage message, SimulatedLog log) {
+        if (!(message instanceof ReplicationMessage.Append append) || append.entries().isEmpty()) {
             return message;
         }
         long first = log.runStartOf(append.previous().index() + 1);
         List<ReplicaLog.Entry> entries = new ArrayList<>(append.entries());
         entries.set(0, log.toSend(first));
-        LogPoint previous = new LogPoint(log.termAt(first - 1), first - 1);
-        return new Message.Append(
+        TermIndex previous = new TermIndex(log.termAt(first - 1), first - 1);
+        return new ReplicationMessage.Append(
                 append.term(), append.round(), previous, entries, append.watermark());
     }
 
-    private void deliver(Member sender, SimulatedNode receiver, Member to, Message message) {
+    private void deliver(
+            Member sender, SimulatedNode receiver, Member to, ReplicationMessage message) {
         if (receiver.replica != null && receiver.member.equals(to)) {
             receiver.replica.onMessage(time.now(), sender, message);
             receiver.settle(time.now());

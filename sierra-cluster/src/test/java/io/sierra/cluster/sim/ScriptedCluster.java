@@ -2,9 +2,9 @@ package io.sierra.cluster.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -26,7 +26,8 @@ final class ScriptedCluster implements SimulatedNode.Network {
     private final List<SimulatedNode> syncing = new ArrayList<>();
     private long now;
 
-    record PendingMessage(SimulatedNode from, Member sender, Member to, Message message) {}
+    record PendingMessage(
+            SimulatedNode from, Member sender, Member to, ReplicationMessage message) {}
 
     /** Creates four replicas, of which the first {@code voters} are the initial voters. */
     ScriptedCluster(int voters) {
@@ -40,7 +41,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
         c = nodes.get(2);
         d = nodes.get(3);
         List<Member> members = nodes.stream().limit(voters).map(node -> node.member).toList();
-        SimulatedEntry first = new SimulatedEntry(0, 0, new Configuration(members, 0));
+        SimulatedEntry first = new SimulatedEntry(0, 0, new VoterConfiguration(members, 0));
         for (SimulatedNode node : nodes) {
             if (members.contains(node.member)) {
                 node.log.write(1, List.of(first));
@@ -51,7 +52,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
     }
 
     @Override
-    public void send(SimulatedNode from, Member to, Message message) {
+    public void send(SimulatedNode from, Member to, ReplicationMessage message) {
         mail.add(new PendingMessage(from, from.member, to, message));
     }
 
@@ -79,7 +80,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
         return deliver(from, to, _ -> true);
     }
 
-    int deliver(SimulatedNode from, SimulatedNode to, Predicate<Message> which) {
+    int deliver(SimulatedNode from, SimulatedNode to, Predicate<ReplicationMessage> which) {
         List<PendingMessage> delivered =
                 mail.stream()
                         .filter(sent ->
@@ -102,7 +103,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
     }
 
     /** Returns the undelivered messages from one node to another. */
-    List<Message> inFlight(SimulatedNode from, SimulatedNode to) {
+    List<ReplicationMessage> inFlight(SimulatedNode from, SimulatedNode to) {
         return mail.stream()
                 .filter(sent -> sent.from() == from && sent.to().node() == to.index)
                 .map(PendingMessage::message)
@@ -129,7 +130,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
         pass(LONG_MILLIS);
         tick(candidate);
         for (int round = 0; round < 20 && !isLeading(candidate); round++) {
-            deliver(candidate, helper, message -> !(message instanceof Message.Append));
+            deliver(candidate, helper, message -> !(message instanceof ReplicationMessage.Append));
             sync(helper);
             deliver(helper, candidate);
             if (!isLeading(candidate)) {

@@ -1,7 +1,7 @@
 package io.sierra.cluster.sim;
 
-import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 record SimulatedEntry(
         long term,
         int eventId,
-        @Nullable Configuration configuration,
+        @Nullable VoterConfiguration configuration,
         long erases,
         @Nullable SimulatedTrim expiry,
         Form form,
@@ -35,14 +35,14 @@ record SimulatedEntry(
         IN_RUN
     }
 
-    SimulatedEntry(long term, int eventId, @Nullable Configuration configuration) {
+    SimulatedEntry(long term, int eventId, @Nullable VoterConfiguration configuration) {
         this(term, eventId, configuration, /* erases= */ 0, /* expiry= */ null);
     }
 
     SimulatedEntry(
             long term,
             int eventId,
-            @Nullable Configuration configuration,
+            @Nullable VoterConfiguration configuration,
             long erases,
             @Nullable SimulatedTrim expiry) {
         this(

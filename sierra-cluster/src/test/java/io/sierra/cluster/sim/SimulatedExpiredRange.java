@@ -1,7 +1,7 @@
 package io.sierra.cluster.sim;
 
-import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ record SimulatedExpiredRange(List<SimulatedEntry> parts, boolean isCut)
     }
 
     @Override
-    public @Nullable Configuration configuration() {
+    public @Nullable VoterConfiguration configuration() {
         return null;
     }
 

@@ -1,8 +1,8 @@
 package io.sierra.cluster.sim;
 
-import io.sierra.cluster.partition.Configuration;
-import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.cluster.partition.TermIndex;
+import io.sierra.cluster.partition.VoterConfiguration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -17,7 +17,7 @@ final class SimulatedLog implements ReplicaLog {
     static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int ENTRIES_IN_A_MESSAGE = 50;
-    private static final Configuration NO_VOTERS = new Configuration(List.of(), 0);
+    private static final VoterConfiguration NO_VOTERS = new VoterConfiguration(List.of(), 0);
 
     private final InvariantChecker history;
     private final LongConsumer confirmed;
@@ -67,7 +67,7 @@ final class SimulatedLog implements ReplicaLog {
             configurationIndexes.addLast((long) entries.size());
         }
         Long earlier = entry.eventId() > 0 ? indexByEvent.put(entry.eventId(), size()) : null;
-        if (earlier != null && !history.isForgotten(new LogPoint(termAt(earlier), earlier))) {
+        if (earlier != null && !history.isForgotten(new TermIndex(termAt(earlier), earlier))) {
             throw InvariantChecker.violation(
                     "event %d is twice in a log".formatted(entry.eventId()));
         }
@@ -116,10 +116,10 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public LogPoint end() {
+    public TermIndex end() {
         return entries.isEmpty()
-                ? new LogPoint(0, 0)
-                : new LogPoint(entries.getLast().term(), entries.size());
+                ? new TermIndex(0, 0)
+                : new TermIndex(entries.getLast().term(), entries.size());
     }
 
     @Override
@@ -292,7 +292,7 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public boolean writeConfiguration(long term, Configuration configuration) {
+    public boolean writeConfiguration(long term, VoterConfiguration configuration) {
         if (room == 0) {
             return false;
         }
@@ -302,9 +302,9 @@ final class SimulatedLog implements ReplicaLog {
     }
 
     @Override
-    public Configuration configuration() {
+    public VoterConfiguration configuration() {
         long index = configurationIndex();
-        Configuration found = index == 0 ? null : entries.get((int) index - 1).configuration();
+        VoterConfiguration found = index == 0 ? null : entries.get((int) index - 1).configuration();
         return found == null ? NO_VOTERS : found;
     }
 

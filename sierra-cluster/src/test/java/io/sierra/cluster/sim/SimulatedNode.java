@@ -1,11 +1,11 @@
 package io.sierra.cluster.sim;
 
-import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.cluster.partition.ReplicaActions;
-import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.ReplicationMessage;
+import io.sierra.cluster.partition.ReplicationTimeouts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -26,7 +26,7 @@ final class SimulatedNode implements ReplicaActions {
     @Nullable PartitionReplica replica;
 
     /** Takes effect at the next start. */
-    CopyLimits copyLimits = CopyLimits.NONE;
+    LogCopyThrottle copyLimits = LogCopyThrottle.NONE;
 
     /** Replies that wait for a commit or a leadership check. */
     private final List<PendingReply> answers = new ArrayList<>();
@@ -51,7 +51,7 @@ final class SimulatedNode implements ReplicaActions {
 
     /** Schedules the messages and disk syncs of a node. */
     interface Network {
-        void send(SimulatedNode from, Member to, Message message);
+        void send(SimulatedNode from, Member to, ReplicationMessage message);
 
         void sync(SimulatedNode node, int start, int writes, int promises, long write);
     }
@@ -101,13 +101,12 @@ final class SimulatedNode implements ReplicaActions {
                         member,
                         log,
                         this,
-                        Times.DEFAULT,
+                        ReplicationTimeouts.DEFAULT,
                         random,
                         copyLimits,
                         durablePromise,
                         watermark,
                         nowMillis);
-        replica.setResting(random.nextInt(4) > 0);
     }
 
     /** Simulates a power loss, which a random prefix of the unsynced writes survives. */
@@ -260,7 +259,7 @@ final class SimulatedNode implements ReplicaActions {
     }
 
     @Override
-    public void send(Member to, Message message) {
+    public void send(Member to, ReplicationMessage message) {
         history.sent(message, watermark);
         network.send(this, to, message);
     }

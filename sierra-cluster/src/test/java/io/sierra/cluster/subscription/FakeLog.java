@@ -7,6 +7,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StubReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory {@link EventReader} with one writer per partition and immediate visibility. */
-final class FakeLog implements EventReader {
+final class FakeLog implements StubReader {
     private final List<List<EmptyEvent>> partitions;
 
     /** Thrown by scans that reach {@link #damagedSequence}. */

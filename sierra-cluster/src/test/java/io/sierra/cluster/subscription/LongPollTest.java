@@ -63,7 +63,7 @@ final class LongPollTest {
     @TempDir Path directory;
 
     private LocalNode node;
-    private Subscriptions subscriptions;
+    private SubscriptionManager subscriptions;
     private final AtomicReference<@Nullable Failure> offlineReason = new AtomicReference<>();
     private volatile Runnable onAvailabilityCheck = () -> {};
     private final RecordingPollListener found = new RecordingPollListener();
@@ -75,11 +75,12 @@ final class LongPollTest {
                         NodeOptions.in(directory)
                                 .withStore(StoreOptions.defaults().withSegmentSizeBytes(1 << 20)));
         subscriptions =
-                new Subscriptions(
+                new SubscriptionManager(
                         node.partitioning(),
                         node.reader(),
                         _ -> serviceProblem(),
-                        () -> Connectivity.ALONE,
+                        () -> LeaderConnectivity.ALONE,
+                        node::readBarrier,
                         2);
     }
 
@@ -195,7 +196,9 @@ final class LongPollTest {
     @Test
     void latestStartPosition_isFixedWhenThePollIsCreated() throws Exception {
         append("user-123");
-        LongPoll poll = subscriptions.open(streams(COUNT, 0, latest("user-123")), found);
+        LongPoll poll =
+                subscriptions.open(
+                        streams(COUNT, 0, latest("user-123")), StalenessGuard.NONE, found);
         append("user-123");
         poll.start();
 
@@ -245,7 +248,13 @@ final class LongPollTest {
 
         // Without continuation positions, the poll must read to the end.
         subscriptions
-                .open(streams(COUNT, Poll.NO_WAIT, at("user-123", 0)), last, false, found)
+                .open(
+                        streams(COUNT, Poll.NO_WAIT, at("user-123", 0)),
+                        last,
+                        LongPollTextFilter.NONE,
+                        false,
+                        StalenessGuard.NONE,
+                        found)
                 .start();
         assertThat(found.next()).isEqualTo("0:user-123@" + events + " end");
         assertEnded();
@@ -261,7 +270,15 @@ final class LongPollTest {
                 event -> event.partitionId() != PARTITION || event.streamVersion() == hidden;
         Poll command = streams(COUNT, Poll.NO_WAIT, at("user-123", 0), at("other", 0));
 
-        subscriptions.open(command, visible, /* reportsPositions= */ false, found).start();
+        subscriptions
+                .open(
+                        command,
+                        visible,
+                        LongPollTextFilter.NONE,
+                        /* reportsPositions= */ false,
+                        StalenessGuard.NONE,
+                        found)
+                .start();
 
         assertThat(found.next()).isEqualTo("0:user-123@" + hidden + " 1:other@0 end");
     }
@@ -272,11 +289,12 @@ final class LongPollTest {
         append("user-123", 3);
         subscriptions.close();
         subscriptions =
-                new Subscriptions(
+                new SubscriptionManager(
                         node.partitioning(),
                         oneByOne(node.reader()),
                         _ -> serviceProblem(),
-                        () -> Connectivity.ALONE,
+                        () -> LeaderConnectivity.ALONE,
+                        node::readBarrier,
                         2);
 
         start(streams(COUNT, 0, at("user-123", 0)), event -> event.streamVersion() == 2);
@@ -415,7 +433,7 @@ final class LongPollTest {
                             : new ReadPartitions(List.of(partition(from)), 1, 0);
             wanted.release();
             LockSupport.parkNanos(version % 100 * 10_000L);
-            node.subscriptions().open(poll, found).start();
+            node.subscriptions().open(poll, StalenessGuard.NONE, found).start();
             assertThat(found.next()).isEqualTo("0:user-123@" + version + " end");
         }
         writer.join();
@@ -426,13 +444,21 @@ final class LongPollTest {
 
     private LongPoll start(Poll command) {
         assertThat(subscriptions.problemWith(command)).isNull();
-        LongPoll poll = subscriptions.open(command, found);
+        LongPoll poll = subscriptions.open(command, StalenessGuard.NONE, found);
         poll.start();
         return poll;
     }
 
     private void start(Poll command, EventFilter filter) {
-        subscriptions.open(command, filter, /* reportsPositions= */ true, found).start();
+        subscriptions
+                .open(
+                        command,
+                        filter,
+                        LongPollTextFilter.NONE,
+                        /* reportsPositions= */ true,
+                        StalenessGuard.NONE,
+                        found)
+                .start();
     }
 
     private void assertEnded() throws InterruptedException {
@@ -500,7 +526,7 @@ final class LongPollTest {
     }
 
     /** Records the result of each poll as one line of text. */
-    private static final class RecordingPollListener implements PollListener {
+    private static final class RecordingPollListener implements LongPollListener {
         private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
         private final List<String> events = new ArrayList<>();
         volatile int room = Integer.MAX_VALUE;

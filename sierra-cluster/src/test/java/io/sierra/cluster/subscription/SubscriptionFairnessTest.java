@@ -11,10 +11,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StubReader;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -30,7 +30,7 @@ final class SubscriptionFairnessTest {
     private static final String LONE = "lone";
 
     /** An empty log that records which streams are read. */
-    private static final class EmptyLog implements EventReader {
+    private static final class EmptyLog implements StubReader {
         final Queue<String> lookUps = new ConcurrentLinkedQueue<>();
         final Queue<String> scans = new ConcurrentLinkedQueue<>();
         final CountDownLatch mayLookUp = new CountDownLatch(1);
@@ -108,9 +108,14 @@ final class SubscriptionFairnessTest {
     @Test
     void subscriptionToManyStreams_doesNotStarveOtherSubscriptions() throws Exception {
         EmptyLog log = new EmptyLog();
-        try (Subscriptions subscriptions =
-                new Subscriptions(
-                        new Partitioning(4, 1), log, _ -> null, () -> Connectivity.ALONE, 1)) {
+        try (SubscriptionManager subscriptions =
+                new SubscriptionManager(
+                        new Partitioning(4, 1),
+                        log,
+                        _ -> null,
+                        () -> LeaderConnectivity.ALONE,
+                        StalenessGuard.NONE::readBarrier,
+                        1)) {
             start(subscriptions, IntStream.range(0, MANY).mapToObj(i -> "s" + i).toList());
             start(subscriptions, List.of(LONE));
             log.mayLookUp.countDown();
@@ -121,7 +126,7 @@ final class SubscriptionFairnessTest {
         assertThat(List.copyOf(log.scans).indexOf(LONE)).isLessThan(MANY / 2);
     }
 
-    private static void start(Subscriptions subscriptions, List<String> names) {
+    private static void start(SubscriptionManager subscriptions, List<String> names) {
         List<StreamStart> streams =
                 names.stream()
                         .map(StreamId::of)
@@ -132,6 +137,7 @@ final class SubscriptionFairnessTest {
                 .open(
                         new SubscribeStreams(streams, 100, SubscriptionOptions.NONE),
                         EventFilter.ALL,
+                        StalenessGuard.NONE,
                         new NoOpSubscriber())
                 .start();
     }

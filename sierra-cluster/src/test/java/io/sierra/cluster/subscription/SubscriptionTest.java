@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -41,13 +42,15 @@ final class SubscriptionTest {
             new WatcherRegistry(partitioning, log, _ -> null, executor, executor);
     private final RecordingSubscriber recorder = new RecordingSubscriber();
     private final FakeOwner owner = new FakeOwner();
+    private final List<CompletableFuture<@Nullable Failure>> barriers = new ArrayList<>();
     private final int partitionOfA = partitioning.partitionOf(A.defaultPartitionKey());
 
-    private final class FakeOwner implements SubscriptionContext, Connectivity {
+    private final class FakeOwner implements SubscriptionContext, LeaderConnectivity {
         final List<FutureTask<?>> timers = new ArrayList<>();
         Runnable whileStarting = () -> {};
         int unheard = COMPLETE;
         boolean hearsMajority = true;
+        boolean isCutOff;
         long now;
         boolean loading;
         @Nullable Failure offlineReason;
@@ -71,7 +74,7 @@ final class SubscriptionTest {
         }
 
         @Override
-        public Connectivity connectivity() {
+        public LeaderConnectivity connectivity() {
             return this;
         }
 
@@ -83,6 +86,11 @@ final class SubscriptionTest {
         @Override
         public boolean hearsMajority() {
             return hearsMajority;
+        }
+
+        @Override
+        public boolean isCutOff() {
+            return isCutOff;
         }
 
         @Override
@@ -205,22 +213,27 @@ final class SubscriptionTest {
         }
     }
 
-    private Subscription open(long window, EventSource... sources) {
-        return open(new SubscriptionSettings(EventFilter.ALL, window, true, 0), sources);
+    private Subscription open(long window, EventReadCursor... sources) {
+        return open(
+                new SubscriptionSettings(EventFilter.ALL, window, true, 0, StalenessGuard.NONE),
+                sources);
     }
 
-    private Subscription open(SubscriptionSettings settings, EventSource... sources) {
+    private Subscription open(SubscriptionSettings settings, EventReadCursor... sources) {
         return new Subscription(
                 UUID.randomUUID(), List.of(sources), settings, recorder, owner, _ -> executor);
     }
 
-    private PartitionSource partition(int partitionId, long from) {
-        return EventSource.ofPartition(partitionId, new Start.At(from), log);
+    private PartitionReadCursor partition(int partitionId, long from) {
+        return EventReadCursor.ofPartition(partitionId, new Start.At(from), log);
     }
 
-    private StreamSource stream(Start start) {
-        return StreamSource.of(
-                new StreamStart(A, A.defaultPartitionKey(), start), partitioning, log);
+    private StreamReadCursor stream(Start start) {
+        return StreamReadCursor.of(
+                new StreamStart(A, A.defaultPartitionKey(), start),
+                /* customSearch= */ null,
+                partitioning,
+                log);
     }
 
     private void append(int partitionId, StreamId streamId) {
@@ -258,7 +271,8 @@ final class SubscriptionTest {
                 new Subscription(
                         UUID.randomUUID(),
                         List.of(partition(0, 0), partition(1, 0), partition(2, 0)),
-                        new SubscriptionSettings(EventFilter.ALL, 100, true, 0),
+                        new SubscriptionSettings(
+                                EventFilter.ALL, 100, true, 0, StalenessGuard.NONE),
                         recorder,
                         owner,
                         _ -> Runnable::run);
@@ -366,7 +380,7 @@ final class SubscriptionTest {
     @Test
     void latestPartitionPosition_isFixedWhenSubscriptionIsCreated() {
         append(0, A);
-        Subscription subscription = open(100, EventSource.ofPartition(0, LATEST, log));
+        Subscription subscription = open(100, EventReadCursor.ofPartition(0, LATEST, log));
         append(0, A);
         subscription.start();
         executor.runAll();
@@ -384,7 +398,10 @@ final class SubscriptionTest {
                     }
                     return true;
                 };
-        open(new SubscriptionSettings(appending, 100, false, 0), partition(0, 0)).start();
+        open(
+                        new SubscriptionSettings(appending, 100, false, 0, StalenessGuard.NONE),
+                        partition(0, 0))
+                .start();
         executor.runAll();
         assertThat(recorder.take()).containsExactly("0:0/0", "1:0/1");
     }
@@ -462,9 +479,10 @@ final class SubscriptionTest {
     @Test
     void newEvent_underAnotherPartitionKey_isNotDelivered() {
         StreamId other = StreamId.of("other");
-        StreamSource foreign =
-                StreamSource.of(
+        StreamReadCursor foreign =
+                StreamReadCursor.of(
                         new StreamStart(A, other.defaultPartitionKey(), LATEST),
+                        /* customSearch= */ null,
                         new Partitioning(1, 1),
                         log);
         open(100, foreign).start();
@@ -481,7 +499,9 @@ final class SubscriptionTest {
             log.append(0, A);
         }
         Subscription subscription =
-                open(new SubscriptionSettings(_ -> false, 1, true, 0), partition(0, 0));
+                open(
+                        new SubscriptionSettings(_ -> false, 1, true, 0, StalenessGuard.NONE),
+                        partition(0, 0));
         subscription.start();
         executor.runAll();
         assertThat(recorder.take()).containsExactly("caughtup 0=5000");
@@ -492,7 +512,9 @@ final class SubscriptionTest {
     void closedWindow_doesNotBlockFilteredOutEvents() {
         EventFilter everyFourth = event -> event.partitionSequence() % 4 == 0;
         Subscription subscription =
-                open(new SubscriptionSettings(everyFourth, 1, true, 0), partition(0, 0));
+                open(
+                        new SubscriptionSettings(everyFourth, 1, true, 0, StalenessGuard.NONE),
+                        partition(0, 0));
         for (int i = 0; i < 4; i++) {
             append(0, A);
         }
@@ -546,7 +568,9 @@ final class SubscriptionTest {
                     return true;
                 };
         Subscription subscription =
-                open(new SubscriptionSettings(ending, 100, true, 0), partition(0, 0));
+                open(
+                        new SubscriptionSettings(ending, 100, true, 0, StalenessGuard.NONE),
+                        partition(0, 0));
         self.add(subscription);
         subscription.start();
         executor.runAll();
@@ -556,7 +580,8 @@ final class SubscriptionTest {
     @Test
     void end_cancelsHeartbeatTimer() {
         SubscriptionSettings settings =
-                new SubscriptionSettings(EventFilter.ALL, 100, false, 3_600_000);
+                new SubscriptionSettings(
+                        EventFilter.ALL, 100, false, 3_600_000, StalenessGuard.NONE);
         Subscription subscription = open(settings, partition(0, 0));
         subscription.start();
         executor.runAll();
@@ -567,7 +592,8 @@ final class SubscriptionTest {
 
     @Test
     void heartbeat_whenTimerFires_sendsPositionsAndReschedules() {
-        SubscriptionSettings settings = new SubscriptionSettings(EventFilter.ALL, 100, false, 1);
+        SubscriptionSettings settings =
+                new SubscriptionSettings(EventFilter.ALL, 100, false, 1, StalenessGuard.NONE);
         open(settings, partition(0, 7)).start();
         executor.runAll();
         recorder.take();
@@ -578,13 +604,17 @@ final class SubscriptionTest {
 
     @Test
     void heartbeat_whileLeaderIsUnreachable_isSuppressed() {
-        open(new SubscriptionSettings(EventFilter.ALL, 100, false, 10), partition(0, 7)).start();
+        open(
+                        new SubscriptionSettings(
+                                EventFilter.ALL, 100, false, 10, StalenessGuard.NONE),
+                        partition(0, 7))
+                .start();
         executor.runAll();
         owner.unheard = 0;
         owner.pass(90);
         owner.pass(10);
         assertThat(recorder.take()).isEmpty();
-        owner.unheard = Connectivity.COMPLETE;
+        owner.unheard = LeaderConnectivity.COMPLETE;
         owner.pass(90);
         assertThat(recorder.take()).containsExactly("heartbeat 0=7");
     }
@@ -594,7 +624,10 @@ final class SubscriptionTest {
         append(0, A);
         append(0, A);
         Subscription subscription =
-                open(new SubscriptionSettings(EventFilter.ALL, 1, false, 10), partition(0, 0));
+                open(
+                        new SubscriptionSettings(
+                                EventFilter.ALL, 1, false, 10, StalenessGuard.NONE),
+                        partition(0, 0));
         subscription.start();
         executor.runAll();
         owner.unheard = 0;
@@ -668,7 +701,11 @@ final class SubscriptionTest {
     void failureTolerantSubscriber_failsOnlyWhenNodeLosesMajority() {
         recorder.outlivesFailures = true;
         owner.unheard = 0;
-        open(new SubscriptionSettings(EventFilter.ALL, 100, false, 10), partition(0, 0)).start();
+        open(
+                        new SubscriptionSettings(
+                                EventFilter.ALL, 100, false, 10, StalenessGuard.NONE),
+                        partition(0, 0))
+                .start();
         executor.runAll();
         owner.pass(200);
         owner.pass(200);
@@ -677,6 +714,119 @@ final class SubscriptionTest {
         owner.pass(200);
         owner.pass(200);
         assertThat(recorder.take()).endsWith(new Failure.NoLeader(0).toString());
+    }
+
+    private Subscription startInCluster(long window, EventReadCursor... sources) {
+        StalenessGuard guard =
+                new ClusterStalenessGuard(
+                        owner,
+                        _ -> {
+                            barriers.add(new CompletableFuture<>());
+                            return barriers.getLast();
+                        });
+        Subscription subscription =
+                open(new SubscriptionSettings(EventFilter.ALL, window, true, 0, guard), sources);
+        subscription.start();
+        executor.runAll();
+        return subscription;
+    }
+
+    private void completeBarrier(@Nullable Failure failure) {
+        barriers.getLast().complete(failure);
+        executor.runAll();
+    }
+
+    @Test
+    void pendingBarrier_delaysCaughtUpButNoEvent() {
+        startInCluster(100, partition(0, 0));
+        append(0, A);
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("0:0/0");
+
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("caughtup 0=1");
+
+        owner.pass(60_000);
+        assertThat(barriers).as("an idle subscription starts no barrier").hasSize(1);
+    }
+
+    @Test
+    void caughtUp_followsEventsWhoseNotificationIsLate() {
+        startInCluster(100, stream(LATEST), partition(partitionOfA, 0));
+        log.append(partitionOfA, A);
+
+        completeBarrier(null);
+
+        assertThat(recorder.take()).hasSize(3).last().asString().startsWith("caughtup");
+    }
+
+    @Test
+    void failedBarrier_isRepeatedLater() {
+        startInCluster(100, partition(0, 0));
+        completeBarrier(new Failure.NoLeader(0));
+        assertThat(barriers).hasSize(1);
+
+        owner.pass(500);
+        assertThat(recorder.take()).isEmpty();
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("caughtup 0=0");
+    }
+
+    @Test
+    void barrierFromBeforeAClosedWindow_isRepeated() {
+        Subscription subscription = startInCluster(1, partition(0, 0));
+        append(0, A);
+        append(0, A);
+        executor.runAll();
+        subscription.acknowledge(0);
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("0:0/0", "1:0/1");
+
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("caughtup 0=2");
+    }
+
+    @Test
+    void barrierFromBeforeAFullSocket_isRepeated() {
+        Subscription subscription = startInCluster(100, partition(0, 0));
+        recorder.ready = false;
+        append(0, A);
+        completeBarrier(null);
+
+        recorder.ready = true;
+        subscription.resume();
+        executor.runAll();
+        assertThat(recorder.take()).containsExactly("0:0/0");
+
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("caughtup 0=1");
+    }
+
+    @Test
+    void barrierFromBeforeALongBacklog_isRepeated() {
+        startInCluster(100, partition(0, 0));
+        append(0, A);
+        barriers.getLast().complete(null);
+
+        owner.pass(60_000);
+        assertThat(recorder.take()).containsExactly("0:0/0");
+
+        completeBarrier(null);
+        assertThat(recorder.take()).containsExactly("caughtup 0=1");
+    }
+
+    @Test
+    void cutOff_endsTheSubscriptionWithoutItsRemainingEvents() {
+        append(0, A);
+        append(0, A);
+        startInCluster(1, partition(0, 0));
+        owner.isCutOff = true;
+
+        owner.pass(100);
+        owner.pass(100);
+
+        assertThat(recorder.take()).containsExactly("0:0/0", new Failure.NoMajority().toString());
+        assertThat(owner.timers).isEmpty();
     }
 
     private void change(Subscription subscription, Map<Integer, Long> starts) {
@@ -708,7 +858,10 @@ final class SubscriptionTest {
     @Test
     void changePartitions_toNone_sendsNothingUntilReassigned() {
         Subscription subscription =
-                open(new SubscriptionSettings(EventFilter.ALL, 100, true, 10), partition(0, 0));
+                open(
+                        new SubscriptionSettings(
+                                EventFilter.ALL, 100, true, 10, StalenessGuard.NONE),
+                        partition(0, 0));
         subscription.start();
         change(subscription, Map.of());
         owner.pass(1_000);
@@ -767,9 +920,13 @@ final class SubscriptionTest {
     @Test
     void positions_sameStreamUnderTwoKeys_reportTheLowerPosition() throws Exception {
         PartitionKey other = PartitionKey.of(UUID.randomUUID());
-        StreamSource ahead = stream(new Start.At(9));
-        StreamSource behind =
-                StreamSource.of(new StreamStart(A, other, new Start.At(4)), partitioning, log);
+        StreamReadCursor ahead = stream(new Start.At(9));
+        StreamReadCursor behind =
+                StreamReadCursor.of(
+                        new StreamStart(A, other, new Start.At(4)),
+                        /* customSearch= */ null,
+                        partitioning,
+                        log);
         SubscriptionPositionsView positions = new SubscriptionPositionsView(List.of(ahead, behind));
         assertThat(positions.size()).isEqualTo(1);
         assertThat(RecordingSubscriber.text(positions)).isEqualTo(" a=4");
@@ -789,7 +946,11 @@ final class SubscriptionTest {
         for (int i = 0; i < 10_000; i++) {
             StreamId id = StreamId.of("s" + i);
             StreamStart latest = new StreamStart(id, A.defaultPartitionKey(), LATEST);
-            Subscription one = open(100, StreamSource.of(latest, partitioning, log));
+            Subscription one =
+                    open(
+                            100,
+                            StreamReadCursor.of(
+                                    latest, /* customSearch= */ null, partitioning, log));
             all.add(one);
             one.start();
         }

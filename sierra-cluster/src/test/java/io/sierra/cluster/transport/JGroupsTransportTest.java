@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.transport.RecordingListener.Hello;
 import io.sierra.cluster.transport.RecordingListener.NodeDown;
 import io.sierra.cluster.transport.RecordingListener.ReceivedMessage;
@@ -159,8 +159,8 @@ class JGroupsTransportTest {
     void onlyNodesWithTheSameKey_connect(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("key");
         Path otherKey = directory.resolve("other");
-        ClusterKeys.create(key);
-        ClusterKeys.create(otherKey);
+        ClusterKeyFile.create(key);
+        ClusterKeyFile.create(otherKey);
 
         List<TestNode> outsiders = List.of(start(2, otherKey), start(3, null));
         TestNode member = start(0, key);
@@ -212,6 +212,7 @@ class JGroupsTransportTest {
                                 keys,
                                 /* moveBytesPerSecond= */ 1,
                                 "",
+                                /* tlsAddress= */ "",
                                 "",
                                 Duration.ZERO));
         transport.announce(("node " + node).getBytes(UTF_8));

@@ -45,8 +45,8 @@ final class PeerConnectionServerTest {
     void stalledOutgoingHandshake_doesNotBlockIncomingConnection(@TempDir Path directory)
             throws Exception {
         Path key = directory.resolve("key");
-        ClusterKeys.create(key);
-        SocketFactory sockets = new DefaultSocketFactory(ClusterKeys.load(key));
+        ClusterKeyFile.create(key);
+        SocketFactory sockets = new DefaultSocketFactory(ClusterKeyFile.load(key));
         BaseServer server = start(new PeerConnectionServer(threads, sockets, HERE, 0));
         try (ServerSocket frozen = new ServerSocket(0, 1, HERE)) {
             int port = frozen.getLocalPort();

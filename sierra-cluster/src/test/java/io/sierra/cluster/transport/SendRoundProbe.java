@@ -1,6 +1,6 @@
 package io.sierra.cluster.transport;
 
-/** Lets tests in other packages observe the current thread's {@link SendRound}. */
+/** Lets tests in other packages observe the current thread's {@link PerThreadMessageBatch}. */
 public final class SendRoundProbe implements PeerLink.Owner {
     /** Queues a message on a link that has no connection. */
     public boolean queueMessage() {
@@ -9,7 +9,7 @@ public final class SendRoundProbe implements PeerLink.Owner {
     }
 
     public boolean awaitsFlush() {
-        return SendRound.hasPendingMessages();
+        return PerThreadMessageBatch.hasPendingMessages();
     }
 
     @Override

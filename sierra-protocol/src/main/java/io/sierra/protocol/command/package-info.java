@@ -1,4 +1,7 @@
-/** Parsed commands that append, subscribe or poll, one record each. Start with {@link Command}. */
+/**
+ * The parsed and validated form of the commands that append, subscribe or poll, one record each.
+ * The server's parsers create them, and a node executes them. Start with {@link Command}.
+ */
 @NullMarked
 package io.sierra.protocol.command;
 

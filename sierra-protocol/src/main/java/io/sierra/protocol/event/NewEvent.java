@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name UTF-8, 0 to 255 bytes
  * @param id null to let the server generate the event id
- * @param timestampMillis since the Unix epoch, {@link #NOW}, or an {@link OrderedTime}
+ * @param timestampMillis since the Unix epoch, {@link #NOW}, or an {@link MonotonicTimestamp}
  * @param payload empty if there is none
  * @param metadata empty if there is none
  */

@@ -1,11 +1,8 @@
 package io.sierra.protocol.id;
 
-import io.sierra.protocol.internal.Internal;
-
 /**
  * Defines snapshot streams: the snapshots of {@code order-1} are the events of {@code order-1~}.
  */
-@Internal
 public final class SnapshotStreams {
     public static final String SUFFIX = "~";
 

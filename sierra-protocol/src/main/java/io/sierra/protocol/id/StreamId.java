@@ -1,13 +1,13 @@
 package io.sierra.protocol.id;
 
-import io.sierra.protocol.internal.Excerpt;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The name of a stream: 1 to {@value #MAX_LENGTH_BYTES} bytes of UTF-8 without a zero byte. Its
- * lazily computed version 5 UUID is the index key and usually the partition key ({@link KeyRule}).
+ * lazily computed version 5 UUID is the index key and usually the partition key ({@link
+ * PartitionKeyRule}).
  */
 public final class StreamId {
     /** Longest name, in bytes of UTF-8. */
@@ -45,7 +45,7 @@ public final class StreamId {
             return "stream id must be between 1 and 255 bytes in length, but got "
                     + utf8.length
                     + " for '"
-                    + Excerpt.of(utf8)
+                    + TextExcerpt.of(utf8)
                     + "'";
         }
         for (byte b : utf8) {
@@ -73,7 +73,7 @@ public final class StreamId {
 
     /**
      * Returns the version 5 UUID of the name. This is the stream's partition key unless the client
-     * specifies another key or the name has a tag; see {@link KeyRule}.
+     * specifies another key or the name has a tag; see {@link PartitionKeyRule}.
      */
     public PartitionKey defaultPartitionKey() {
         PartitionKey known = defaultPartitionKey;

@@ -1,7 +1,5 @@
 package io.sierra.protocol.reply;
 
-import io.sierra.protocol.internal.ErrorKinds;
-
 /** The first word of an error reply. Clients base retries on it, so released names never change. */
 public enum ErrorCode {
     /** An argument is invalid; the message names it and says what was expected. */
@@ -43,11 +41,11 @@ public enum ErrorCode {
 
     /** Returns true if the code means that the command had no effect and may succeed on retry. */
     public static boolean isTemporary(String code) {
-        return ErrorKinds.TEMPORARY.contains(code);
+        return ErrorReplyClassifier.TEMPORARY.contains(code);
     }
 
     /** Returns true if the append may have been stored; a retry with its EVENT_ID is safe. */
     public static boolean isOutcomeUnknown(String code) {
-        return ErrorKinds.UNKNOWN_OUTCOME.contains(code);
+        return ErrorReplyClassifier.UNKNOWN_OUTCOME.contains(code);
     }
 }

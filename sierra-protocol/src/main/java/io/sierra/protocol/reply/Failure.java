@@ -96,6 +96,12 @@ public sealed interface Failure {
     /** The partition lacks a quorum or is electing a leader; the command had no effect. */
     record NoLeader(int partitionId) implements Failure {}
 
+    /** This node hears no majority of the cluster, so its data may be stale; nothing was read. */
+    record NoMajority() implements Failure {}
+
+    /** This node may have missed a change of the user accounts; the command had no effect. */
+    record UnconfirmedUsers() implements Failure {}
+
     /** No remote replica of the partition responds; the command had no effect. */
     record PartitionUnreachable(int partitionId) implements Failure {}
 

@@ -1,4 +1,7 @@
-/** Optimistic concurrency: a stream's {@link ExpectedVersion} and its {@link CurrentVersion}. */
+/**
+ * Optimistic concurrency control for streams: an append states an {@link ExpectedVersion}, and
+ * succeeds only if the stream's {@link CurrentVersion} meets it.
+ */
 @NullMarked
 package io.sierra.protocol.version;
 

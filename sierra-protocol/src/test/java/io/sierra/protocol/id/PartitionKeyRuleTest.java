@@ -22,16 +22,16 @@ final class PartitionKeyRuleTest {
         StreamId stream = StreamId.of(name);
         PartitionKey ofTag = PartitionKey.of(key);
 
-        assertThat(KeyRule.TAG.keyOf(stream)).isEqualTo(ofTag);
-        assertThat(KeyRule.TAG.problemWith(stream, ofTag)).isNull();
-        assertThat(KeyRule.TAG.problemWith(stream, stream.defaultPartitionKey()))
+        assertThat(PartitionKeyRule.TAG.keyOf(stream)).isEqualTo(ofTag);
+        assertThat(PartitionKeyRule.TAG.problemWith(stream, ofTag)).isNull();
+        assertThat(PartitionKeyRule.TAG.problemWith(stream, stream.defaultPartitionKey()))
                 .isEqualTo(
                         "partition key of stream %s must be %s, the key of its tag, but got %s; omit the partition key, or in EMAPPEND pass the tag that all streams share"
                                 .formatted(name, key, stream.defaultPartitionKey()));
-        assertThat(KeyRule.UNKNOWN.isKnownFor(stream)).isFalse();
+        assertThat(PartitionKeyRule.UNKNOWN.isKnownFor(stream)).isFalse();
 
-        assertThat(KeyRule.NAME.keyOf(stream)).isEqualTo(stream.defaultPartitionKey());
-        assertThat(KeyRule.NAME.problemWith(stream, ofTag)).isNull();
+        assertThat(PartitionKeyRule.NAME.keyOf(stream)).isEqualTo(stream.defaultPartitionKey());
+        assertThat(PartitionKeyRule.NAME.problemWith(stream, ofTag)).isNull();
     }
 
     @ParameterizedTest
@@ -53,8 +53,8 @@ final class PartitionKeyRuleTest {
     void keyOf_streamIdWithoutTag_isDerivedFromTheWholeId(String name) {
         StreamId stream = StreamId.of(name);
 
-        assertThat(KeyRule.TAG.keyOf(stream)).isSameAs(stream.defaultPartitionKey());
-        assertThat(KeyRule.TAG.problemWith(stream, new PartitionKey(1, 2))).isNull();
-        assertThat(KeyRule.UNKNOWN.isKnownFor(stream)).isTrue();
+        assertThat(PartitionKeyRule.TAG.keyOf(stream)).isSameAs(stream.defaultPartitionKey());
+        assertThat(PartitionKeyRule.TAG.problemWith(stream, new PartitionKey(1, 2))).isNull();
+        assertThat(PartitionKeyRule.UNKNOWN.isKnownFor(stream)).isTrue();
     }
 }

@@ -5,6 +5,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
+/**
+ * Parses the address of a cluster node in the settings, given as {@code host:port} or as a
+ * multiaddr such as {@code /ip4/host/tcp/port}.
+ */
 final class ClusterAddressParser {
     /** The placeholder address in configuration files of the original SierraDB. */
     private static final String ANY = "/ip4/0.0.0.0/tcp/0";

@@ -1,7 +1,7 @@
 package io.sierra.server.config;
 
-import io.sierra.cluster.partition.CopyLimits;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.agent.SyncPolicy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -20,11 +20,11 @@ final class ClusterSettingsBuilder {
 
     private static final String LOCAL_HOST = "127.0.0.1";
 
-    private final OptionValues values;
-    private final Host host;
+    private final ParsedOptionValues values;
+    private final HostEnvironment host;
     private final List<String> warnings;
 
-    ClusterSettingsBuilder(OptionValues values, Host host, List<String> warnings) {
+    ClusterSettingsBuilder(ParsedOptionValues values, HostEnvironment host, List<String> warnings) {
         this.values = values;
         this.host = host;
         this.warnings = warnings;
@@ -37,6 +37,7 @@ final class ClusterSettingsBuilder {
         checkIndex(values);
         int replicationFactor = replicationFactor(nodes);
         if (nodes == 1) {
+            checkMeantToRunAlone();
             return null;
         }
         checkChoices(nodes);
@@ -54,20 +55,46 @@ final class ClusterSettingsBuilder {
                         .map(host.workingDirectory()::resolve)
                         .orElse(null),
                 values.get(ConfigOptions.CLUSTER_APPEND_TIMEOUT_MS),
-                rebalancingRate(values));
+                values.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND).orElse(0L),
+                values.get(ConfigOptions.CLUSTER_CLONE),
+                values.get(ConfigOptions.CLUSTER_READS));
     }
 
-    static void checkIndex(OptionValues values) {
+    /**
+     * Rejects a node that has peers but no node count, and would start a history of its own. A
+     * count of 1 in a file shows no intent, because the example file has it.
+     */
+    private void checkMeantToRunAlone() {
+        if (values.isSetOutsideFile(ConfigOptions.NODE_COUNT)) {
+            return;
+        }
+        List<String> clusterKeys = new ArrayList<>();
+        if (hasOtherPeers()) {
+            clusterKeys.add(ConfigOptions.NETWORK_PEERS.key());
+        }
+        if (values.get(ConfigOptions.NETWORK_MDNS)) {
+            clusterKeys.add(ConfigOptions.NETWORK_MDNS.key());
+        }
+        if (!clusterKeys.isEmpty()) {
+            values.problem(
+                    ConfigOptions.NODE_COUNT,
+                    "a server with %s needs the number of nodes in its cluster: set node.count to 2 or more, or pass --node-count 1 to run alone"
+                            .formatted(String.join(" and ", clusterKeys)));
+        }
+    }
+
+    private boolean hasOtherPeers() {
+        String own = values.textOf(ConfigOptions.NETWORK_CLUSTER_ADDRESS);
+        return !values.get(ConfigOptions.NETWORK_PEERS).isEmpty()
+                && !values.textOf(ConfigOptions.NETWORK_PEERS).equals(own);
+    }
+
+    static void checkIndex(ParsedOptionValues values) {
         int nodes = values.get(ConfigOptions.NODE_COUNT);
         if (values.get(ConfigOptions.NODE_INDEX) >= nodes) {
             values.problem(
                     ConfigOptions.NODE_INDEX, "must be less than node.count, which is " + nodes);
         }
-    }
-
-    static long rebalancingRate(OptionValues values) {
-        return values.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND)
-                .orElse(CopyLimits.REBALANCING_BYTES_PER_SECOND);
     }
 
     /** Returns the replication factor, or 0 if it is not set. */

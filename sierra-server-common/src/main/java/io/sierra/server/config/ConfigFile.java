@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.dataformat.toml.TomlFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import io.sierra.server.text.NotUtf8Exception;
+import io.sierra.server.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -51,7 +53,9 @@ record ConfigFile(Map<String, RawSettingValue> values, List<Map<String, RawSetti
     static ConfigFile read(Path file) {
         JsonFactory format = formatOf(file);
         try {
-            return parse(format, ConfigFileDecoder.of(file), file);
+            return parse(format, TextFiles.read(file), file);
+        } catch (NotUtf8Exception e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(file + ": no such file", e);
         } catch (AccessDeniedException e) {

@@ -17,9 +17,9 @@ import static io.sierra.server.config.OptionTypes.pathOrNone;
 import static io.sierra.server.config.OptionTypes.secret;
 import static io.sierra.server.config.OptionTypes.words;
 
-import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.agent.SyncPolicy;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -95,6 +95,9 @@ final class ConfigOptions {
     static final ConfigOption<Optional<Long>> CLUSTER_MOVE_BYTES_PER_SECOND =
             option("cluster.move_bytes_per_second", autoOr(bytes(64 * KIB, 10 * GIB)), AUTO);
 
+    static final ConfigOption<ReadMode> CLUSTER_READS =
+            option("cluster.reads", oneOf(ReadMode.class), "current");
+
     static final ConfigOption<Integer> ERASE_DELAY_MS =
             option(
                     "erase.delay_ms",
@@ -144,12 +147,12 @@ final class ConfigOptions {
             option("network.admin_address", autoOr(offOr(address())), AUTO);
     static final ConfigOption<Set<String>> NETWORK_ADMIN_NAMES =
             option("network.admin_names", words(), "");
-    static final ConfigOption<Optional<HostAndPort>> NETWORK_CLIENT_ADDRESS =
-            option("network.client_address", offOr(address()), "0.0.0.0:9090");
-    static final ConfigOption<Settings.DefaultProtocol> NETWORK_DEFAULT_PROTOCOL =
+    static final ConfigOption<Optional<Optional<HostAndPort>>> NETWORK_CLIENT_ADDRESS =
+            option("network.client_address", autoOr(offOr(address())), AUTO);
+    static final ConfigOption<DefaultRespVersion> NETWORK_DEFAULT_PROTOCOL =
             option(
                     "network.default_protocol",
-                    oneOf(Settings.DefaultProtocol.class, Settings.DefaultProtocol::text),
+                    oneOf(DefaultRespVersion.class, DefaultRespVersion::text),
                     "auto");
     static final ConfigOption<Integer> NETWORK_KEEPALIVE_SECONDS =
             option(
@@ -172,9 +175,9 @@ final class ConfigOptions {
             option("network.tls_address", offOr(address()), OFF);
 
     static final ConfigOption<Integer> NODE_COUNT =
-            option("node.count", integer(1, Terms.MAX_NODES, ""), "1");
+            option("node.count", integer(1, ElectionTerms.MAX_NODES, ""), "1");
     static final ConfigOption<Integer> NODE_INDEX =
-            option("node.index", integer(0, Terms.MAX_NODES - 1, ""), "0");
+            option("node.index", integer(0, ElectionTerms.MAX_NODES - 1, ""), "0");
     static final ConfigOption<String> NODE_ZONE = option("node.zone", OptionTypes.zone(), "");
 
     static final ConfigOption<Optional<Integer>> PARTITION_COUNT =
@@ -258,6 +261,7 @@ final class ConfigOptions {
     static final Set<ConfigOption<?>> CLUSTER_ONLY =
             Set.of(
                     CLUSTER_APPEND_TIMEOUT_MS,
+                    CLUSTER_READS,
                     CLUSTER_CLONE,
                     CLUSTER_INSECURE,
                     CLUSTER_KEYS,

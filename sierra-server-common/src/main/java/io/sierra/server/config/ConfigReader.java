@@ -93,7 +93,10 @@ final class ConfigReader {
                     default -> RawSettingValue.Form.LITERAL;
                 };
         return new RawSettingValue(
-                form == RawSettingValue.Form.LIST ? list() : text(token), origin, form);
+                form == RawSettingValue.Form.LIST ? list() : text(token),
+                origin,
+                form,
+                /* isFromFile= */ true);
     }
 
     private String list() throws IOException {

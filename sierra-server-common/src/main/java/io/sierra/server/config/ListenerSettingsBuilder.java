@@ -1,6 +1,8 @@
 package io.sierra.server.config;
 
+import io.sierra.server.tls.TlsFiles;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -16,18 +18,26 @@ final class ListenerSettingsBuilder {
     private static final int ADMIN_PORT_OFFSET = 10_000;
 
     private static final int LAST_PORT = 65_535;
+    private static final int DEFAULT_CLIENT_PORT = 9090;
 
-    private final OptionValues values;
-    private final Host host;
+    private static final List<ConfigOption<Optional<Path>>> TLS_FILES =
+            List.of(
+                    ConfigOptions.TLS_CERTIFICATE,
+                    ConfigOptions.TLS_KEY,
+                    ConfigOptions.TLS_PASSWORD_FILE,
+                    ConfigOptions.TLS_CLIENT_AUTHORITIES);
 
-    ListenerSettingsBuilder(OptionValues values, Host host) {
+    private final ParsedOptionValues values;
+    private final HostEnvironment host;
+
+    ListenerSettingsBuilder(ParsedOptionValues values, HostEnvironment host) {
         this.values = values;
         this.host = host;
     }
 
     /** Reports settings that contradict each other. */
     void check() {
-        Optional<HostAndPort> plain = values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS);
+        Optional<HostAndPort> plain = plaintext();
         Optional<HostAndPort> tls = values.get(ConfigOptions.NETWORK_TLS_ADDRESS);
         if (plain.isEmpty() && tls.isEmpty()) {
             values.problem(
@@ -35,7 +45,7 @@ final class ListenerSettingsBuilder {
                     "no client listener is enabled: set network.client_address or"
                             + " network.tls_address");
         }
-        if (tls.isPresent() && tls.equals(plain) && tls.get().port() != 0) {
+        if (tls.isPresent() && plain.isPresent() && overlap(tls.get(), plain.get())) {
             values.problem(
                     ConfigOptions.NETWORK_TLS_ADDRESS,
                     "must differ from network.client_address; to accept only TLS, set"
@@ -46,13 +56,35 @@ final class ListenerSettingsBuilder {
                     ConfigOptions.TLS_CERTIFICATE,
                     "must be set to a certificate file when network.tls_address is set");
         }
+        for (ConfigOption<Optional<Path>> file : TLS_FILES) {
+            if (tls.isEmpty() && values.get(file).isPresent()) {
+                values.problem(
+                        file,
+                        "requires network.tls_address, the address for TLS clients, such as"
+                                + " 0.0.0.0:9443");
+            }
+        }
+    }
+
+    private static boolean overlap(HostAndPort one, HostAndPort other) {
+        return one.port() != 0
+                && one.port() == other.port()
+                && (one.equals(other)
+                        || ClusterAddressParser.isWildcard(one)
+                        || ClusterAddressParser.isWildcard(other));
+    }
+
+    /** Returns the plaintext address. With TLS, only local clients can reach the default. */
+    private Optional<HostAndPort> plaintext() {
+        boolean hasTls = values.get(ConfigOptions.NETWORK_TLS_ADDRESS).isPresent();
+        HostAndPort automatic =
+                new HostAndPort(hasTls ? "127.0.0.1" : "0.0.0.0", DEFAULT_CLIENT_PORT);
+        return values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS).orElse(Optional.of(automatic));
     }
 
     /** Returns the plaintext client address, or the TLS address if there is none. */
     HostAndPort clients() {
-        return values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS)
-                .or(() -> values.get(ConfigOptions.NETWORK_TLS_ADDRESS))
-                .orElseThrow();
+        return plaintext().or(() -> values.get(ConfigOptions.NETWORK_TLS_ADDRESS)).orElseThrow();
     }
 
     Settings.Admin admin() {
@@ -85,11 +117,12 @@ final class ListenerSettingsBuilder {
                 ? null
                 : new Settings.Tls(
                         address,
-                        values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS).isEmpty(),
-                        certificate,
-                        file(ConfigOptions.TLS_KEY),
-                        file(ConfigOptions.TLS_PASSWORD_FILE),
-                        file(ConfigOptions.TLS_CLIENT_AUTHORITIES));
+                        plaintext().isEmpty(),
+                        new TlsFiles(
+                                certificate,
+                                file(ConfigOptions.TLS_KEY),
+                                file(ConfigOptions.TLS_PASSWORD_FILE),
+                                file(ConfigOptions.TLS_CLIENT_AUTHORITIES)));
     }
 
     private @Nullable Path file(ConfigOption<Optional<Path>> option) {

@@ -9,6 +9,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/**
+ * The value types of settings, such as integers, byte sizes, paths and addresses, each with its
+ * parser and a description of the allowed values.
+ */
 final class OptionTypes {
     /** The keyword for a value that the server determines at startup. */
     static final String AUTO = "auto";

@@ -5,9 +5,9 @@ package io.sierra.server.config;
  *
  * @param origin the file, variable or flag that set the value, for messages
  * @param form the syntactic form of the value
+ * @param isFromFile true if a key of the configuration file has the value
  */
-record RawSettingValue(String text, String origin, Form form) {
-
+record RawSettingValue(String text, String origin, Form form, boolean isFromFile) {
     /** The syntactic forms of values in files. Variables and flags are always text. */
     enum Form {
         TEXT,
@@ -20,6 +20,6 @@ record RawSettingValue(String text, String origin, Form form) {
     }
 
     RawSettingValue(String text, String origin) {
-        this(text, origin, Form.TEXT);
+        this(text, origin, Form.TEXT, /* isFromFile= */ false);
     }
 }

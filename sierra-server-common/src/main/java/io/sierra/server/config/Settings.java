@@ -1,10 +1,12 @@
 package io.sierra.server.config;
 
-import io.sierra.storage.StoreOptions;
-import io.sierra.storage.agent.BucketAgents;
+import io.sierra.server.resp.RespLimits;
+import io.sierra.server.tls.TlsFiles;
+import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.agent.SyncPolicy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -12,12 +14,11 @@ import org.jspecify.annotations.Nullable;
  * The validated settings of a server. {@link ConfigOptions} defines ranges and defaults, and {@code
  * config/sierra.toml} explains each setting.
  *
- * <p>This record and its nested records are frozen, because a new component would break callers'
- * record patterns. New settings go into the internal {@code ServerConfig}.
- *
  * @param directory the data directory
  * @param admin the monitoring listener
  * @param cluster null for a single-node server
+ * @param firesDeadlines false to keep due deadlines pending
+ * @param zone the availability zone of this node; empty if not set
  */
 public record Settings(
         Path directory,
@@ -40,61 +41,18 @@ public record Settings(
         Sync sync,
         Threads threads,
         @Nullable Tls tls,
-        Archive archive) {
-
-    /** Creates settings without cold storage. */
-    public Settings(
-            Path directory,
-            Access access,
-            Admin admin,
-            Append append,
-            Bucket bucket,
-            Cache cache,
-            @Nullable Cluster cluster,
-            Erase erase,
-            Group group,
-            Limits limits,
-            LogFormat logFormat,
-            Network network,
-            Partition partition,
-            Scrub scrub,
-            Segment segment,
-            SlowLog slowLog,
-            Stream stream,
-            Sync sync,
-            Threads threads,
-            @Nullable Tls tls) {
-        this(
-                directory,
-                access,
-                admin,
-                append,
-                bucket,
-                cache,
-                cluster,
-                erase,
-                group,
-                limits,
-                logFormat,
-                network,
-                partition,
-                scrub,
-                segment,
-                slowLog,
-                stream,
-                sync,
-                threads,
-                tls,
-                new Archive(/* directory= */ null, /* afterDays= */ 0));
-    }
+        Archive archive,
+        boolean firesDeadlines,
+        String zone) {
 
     /**
      * Cold storage for old segments.
      *
      * @param directory null to move no segments
      * @param afterDays days from the sealing of a segment until it is moved
+     * @param grace how long the local file is kept after its copy was verified
      */
-    public record Archive(@Nullable Path directory, int afterDays) {}
+    public record Archive(@Nullable Path directory, int afterDays, Duration grace) {}
 
     /**
      * The admin listener.
@@ -108,14 +66,6 @@ public record Settings(
     public record Admin(@Nullable HostAndPort address, boolean isChosen, Set<String> names) {
         public Admin {
             names = Set.copyOf(names);
-        }
-
-        /**
-         * @deprecated Use the canonical constructor, with no names.
-         */
-        @Deprecated
-        public Admin(@Nullable HostAndPort address, boolean isChosen) {
-            this(address, isChosen, Set.of());
         }
     }
 
@@ -137,16 +87,22 @@ public record Settings(
     /** With {@code strictVersioning}, every append must give an exact expected version. */
     public record Append(boolean strictVersioning) {}
 
-    /** The number of buckets, which is fixed for the lifetime of a data directory. */
-    public record Bucket(int count) {}
+    /**
+     * The number of buckets, which is fixed for the lifetime of a data directory.
+     *
+     * @param isChosen true if the count was set explicitly; otherwise a clone adopts its donor's
+     *     count
+     */
+    public record Bucket(int count, boolean isChosen) {}
 
     /**
      * Cache sizes.
      *
      * @param capacityBytes size of the cache of latest stream versions, which every append consults
+     * @param readBytes size of the cache of recently read events
      * @param mappedFiles maximum number of segment and index files that are memory-mapped at a time
      */
-    public record Cache(long capacityBytes, int mappedFiles) {}
+    public record Cache(long capacityBytes, long readBytes, int mappedFiles) {}
 
     /**
      * Cluster membership and networking.
@@ -158,8 +114,10 @@ public record Settings(
      * @param peers the cluster addresses of the other nodes; may include this node
      * @param multicast true to discover nodes on the local network
      * @param keys the key file that all nodes share; null to trust the network
-     * @param appendTimeoutMillis how long an append may wait for a leader
-     * @param moveBytesPerSecond rate limit for copying partitions to other nodes
+     * @param appendTimeoutMillis how long an append or a read may wait for a leader
+     * @param moveBytesPerSecond rate limit for copying partitions to other nodes; 0 for automatic
+     * @param clones true if this node, when it is empty, copies the files of another node
+     * @param reads the mode in which each connection starts
      */
     public record Cluster(
             int nodeIndex,
@@ -170,7 +128,9 @@ public record Settings(
             boolean multicast,
             @Nullable Path keys,
             int appendTimeoutMillis,
-            long moveBytesPerSecond) {
+            long moveBytesPerSecond,
+            boolean clones,
+            ReadMode reads) {
         public Cluster {
             peers = List.copyOf(peers);
         }
@@ -179,11 +139,7 @@ public record Settings(
     /**
      * Resource limits for clients.
      *
-     * @param maxBulkBytes maximum size of one argument
-     * @param maxRequestBytes maximum total size of a command's arguments
-     * @param maxArrayLength maximum number of arguments
-     * @param maxInlineBytes maximum length of an inline (non-RESP) command
-     * @param maxNesting maximum depth of nested arrays
+     * @param requests the size limits of one request
      * @param outputBufferBytes unread replies per connection
      * @param commandsInFlight unanswered commands per connection
      * @param bytesInFlight bytes of events being appended, per connection
@@ -193,11 +149,7 @@ public record Settings(
      * @param maxBlockMillis maximum time that EREAD and EPREAD block
      */
     public record Limits(
-            long maxBulkBytes,
-            long maxRequestBytes,
-            int maxArrayLength,
-            long maxInlineBytes,
-            int maxNesting,
+            RespLimits requests,
             int maxConnections,
             long outputBufferBytes,
             int commandsInFlight,
@@ -211,14 +163,6 @@ public record Settings(
         TEXT,
         /** One JSON object per line. */
         JSON;
-
-        /**
-         * @deprecated Use {@link #name} in lower case.
-         */
-        @Deprecated
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
     }
 
     /**
@@ -228,36 +172,7 @@ public record Settings(
      * @param keepaliveSeconds idle time before a TCP keepalive probe; 0 for no probes
      */
     public record Network(
-            HostAndPort clientAddress, DefaultProtocol defaultProtocol, int keepaliveSeconds) {
-
-        /**
-         * @deprecated Use the canonical constructor. This one sets the keepalive time to 300
-         *     seconds.
-         */
-        @Deprecated
-        public Network(HostAndPort clientAddress, DefaultProtocol defaultProtocol) {
-            this(clientAddress, defaultProtocol, /* keepaliveSeconds= */ 300);
-        }
-    }
-
-    /** The protocol that a connection uses until it sends HELLO. */
-    public enum DefaultProtocol {
-        /** RESP2, but RESP3 for SierraDB's Rust client, which sends no HELLO. */
-        AUTO("auto"),
-        RESP2("2"),
-        RESP3("3");
-
-        private final String text;
-
-        DefaultProtocol(String text) {
-            this.text = text;
-        }
-
-        /** Returns the value as written in a configuration file. */
-        public String text() {
-            return text;
-        }
-    }
+            HostAndPort clientAddress, DefaultRespVersion defaultProtocol, int keepaliveSeconds) {}
 
     /**
      * The number of partitions, which is fixed for the lifetime of a data directory.
@@ -265,16 +180,7 @@ public record Settings(
      * @param isChosen true if the count was set explicitly; otherwise an empty node adopts its
      *     cluster's count
      */
-    public record Partition(int count, boolean isChosen) {
-
-        /**
-         * @deprecated Use the canonical constructor.
-         */
-        @Deprecated
-        public Partition(int count) {
-            this(count, /* isChosen= */ true);
-        }
-    }
+    public record Partition(int count, boolean isChosen) {}
 
     /**
      * Deletion of events.
@@ -282,12 +188,7 @@ public record Settings(
      * @param delayMillis delay between a tombstone and the compaction that removes its events
      * @param isRetentionEnabled true to enable event expiry at startup, before any client uses it
      */
-    public record Erase(int delayMillis, boolean isRetentionEnabled) {
-        /** Creates settings that enable event expiry only when a client first uses it. */
-        public Erase(int delayMillis) {
-            this(delayMillis, /* isRetentionEnabled= */ false);
-        }
-    }
+    public record Erase(int delayMillis, boolean isRetentionEnabled) {}
 
     /**
      * {@code EPSUB} consumer groups.
@@ -306,20 +207,12 @@ public record Settings(
     public record Scrub(long bytesPerSecond, int intervalHours) {}
 
     /**
-     * The segment size, which is fixed for the lifetime of a data directory.
+     * Segment files. Their size is fixed for the lifetime of a data directory.
      *
      * @param isChosen true if the size was set explicitly; see {@link Partition}
+     * @param codec the compression of sealed segments, which may change at any start
      */
-    public record Segment(long sizeBytes, boolean isChosen) {
-
-        /**
-         * @deprecated Use the canonical constructor.
-         */
-        @Deprecated
-        public Segment(long sizeBytes) {
-            this(sizeBytes, /* isChosen= */ true);
-        }
-    }
+    public record Segment(long sizeBytes, boolean isChosen, SegmentCodec codec) {}
 
     /**
      * The slow log.
@@ -335,29 +228,14 @@ public record Settings(
      * @param idsLikeOptions ids that are valid although they look like misspelt command options
      * @param maxDeliveries deliveries after which an entry is parked; 0 to never park
      */
-    public record Stream(Set<String> idsLikeOptions, int maxDeliveries) {
-        /** Creates settings that never park entries. */
-        public Stream(Set<String> idsLikeOptions) {
-            this(idsLikeOptions, /* maxDeliveries= */ 0);
-        }
-    }
+    public record Stream(Set<String> idsLikeOptions, int maxDeliveries) {}
 
     /**
      * When data is synced to disk.
      *
-     * @param intervalMillis time between two syncs with {@link
-     *     io.sierra.storage.SyncPolicy#INTERVAL}
+     * @param intervalMillis time between two syncs with {@link SyncPolicy#INTERVAL}
      */
-    public record Sync(io.sierra.storage.SyncPolicy policy, int intervalMillis) {
-
-        /**
-         * @deprecated Use the canonical constructor.
-         */
-        @Deprecated
-        public Sync(SyncPolicy policy, int intervalMillis) {
-            this(io.sierra.storage.SyncPolicy.valueOf(policy.name()), intervalMillis);
-        }
-    }
+    public record Sync(SyncPolicy policy, int intervalMillis) {}
 
     /**
      * Thread pool sizes.
@@ -365,177 +243,12 @@ public record Settings(
      * @param subscribe threads that read the log for subscriptions, EREAD and EPREAD
      * @param write bucket writer threads; must divide the number of buckets
      */
-    public record Threads(int eventLoops, int read, int subscribe, int write) {
-
-        /**
-         * @deprecated Use {@link BucketAgents#sharing}.
-         */
-        @Deprecated
-        public static int sharing(int buckets, int limit) {
-            return BucketAgents.sharing(buckets, limit);
-        }
-    }
+    public record Threads(int eventLoops, int read, int subscribe, int write) {}
 
     /**
      * The TLS client listener.
      *
      * @param isOnly true if there is no plain listener
-     * @param certificate the certificate file; a PKCS#12 file also holds the key
-     * @param key the private key file; null if the key is in the certificate file
-     * @param passwordFile file whose first line decrypts the key; null if the key is not encrypted
-     * @param clientAuthorities CA certificates for verifying clients; null if clients need no
-     *     certificate
      */
-    public record Tls(
-            HostAndPort address,
-            boolean isOnly,
-            Path certificate,
-            @Nullable Path key,
-            @Nullable Path passwordFile,
-            @Nullable Path clientAuthorities) {}
-
-    /**
-     * @deprecated Use the canonical constructor. This one sets the group member timeout to 45
-     *     seconds.
-     */
-    @Deprecated
-    public Settings(
-            Path directory,
-            Access access,
-            Admin admin,
-            Append append,
-            Bucket bucket,
-            Cache cache,
-            @Nullable Cluster cluster,
-            Erase erase,
-            Limits limits,
-            LogFormat logFormat,
-            Network network,
-            Partition partition,
-            Scrub scrub,
-            Segment segment,
-            SlowLog slowLog,
-            Stream stream,
-            Sync sync,
-            Threads threads,
-            @Nullable Tls tls) {
-        this(
-                directory,
-                access,
-                admin,
-                append,
-                bucket,
-                cache,
-                cluster,
-                erase,
-                new Group(/* memberTimeoutMillis= */ 45_000),
-                limits,
-                logFormat,
-                network,
-                partition,
-                scrub,
-                segment,
-                slowLog,
-                stream,
-                sync,
-                threads,
-                tls);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor. This one also sets the default erase delay.
-     */
-    @Deprecated
-    public Settings(
-            Path directory,
-            Access access,
-            Admin admin,
-            Append append,
-            Bucket bucket,
-            Cache cache,
-            @Nullable Cluster cluster,
-            Limits limits,
-            LogFormat logFormat,
-            Network network,
-            Partition partition,
-            Scrub scrub,
-            Segment segment,
-            SlowLog slowLog,
-            Stream stream,
-            Sync sync,
-            Threads threads,
-            @Nullable Tls tls) {
-        this(
-                directory,
-                access,
-                admin,
-                append,
-                bucket,
-                cache,
-                cluster,
-                new Erase((int) StoreOptions.DEFAULT_ERASE_DELAY_MILLIS),
-                limits,
-                logFormat,
-                network,
-                partition,
-                scrub,
-                segment,
-                slowLog,
-                stream,
-                sync,
-                threads,
-                tls);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor. This one describes a single node without a
-     *     password, protected mode, an admin port or TLS.
-     */
-    @Deprecated
-    public Settings(
-            Path directory,
-            Append append,
-            Bucket bucket,
-            Cache cache,
-            Limits limits,
-            Network network,
-            Partition partition,
-            Scrub scrub,
-            Segment segment,
-            Sync sync,
-            Threads threads) {
-        this(
-                directory,
-                new Access(/* password= */ null, /* usersFile= */ null, /* isProtected= */ false),
-                new Admin(/* address= */ null, /* isChosen= */ false),
-                append,
-                bucket,
-                cache,
-                /* cluster= */ null,
-                limits,
-                LogFormat.TEXT,
-                network,
-                partition,
-                scrub,
-                segment,
-                new SlowLog(/* slowerThanMicros= */ 100_000, /* maxLength= */ 128),
-                new Stream(Set.of()),
-                sync,
-                threads,
-                /* tls= */ null);
-    }
-
-    /**
-     * @deprecated Use {@link io.sierra.storage.SyncPolicy}.
-     */
-    @Deprecated
-    public enum SyncPolicy {
-        ALWAYS,
-        INTERVAL,
-        OS;
-
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-    }
+    public record Tls(HostAndPort address, boolean isOnly, TlsFiles files) {}
 }

@@ -1,12 +1,12 @@
 package io.sierra.server.config;
 
-import io.sierra.storage.EventStore;
-import io.sierra.storage.MetaFile;
+import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.BucketAgents;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class SettingsBuilder {
     private static final StoreOptions DEFAULTS = StoreOptions.defaults();
 
-    private final OptionValues values;
-    private final Host host;
+    private final ParsedOptionValues values;
+    private final HostEnvironment host;
     private final ClusterSettingsBuilder cluster;
     private final ListenerSettingsBuilder listeners;
-    private final Optional<MetaFile> store;
+    private final Optional<StoreMetadata> store;
 
-    SettingsBuilder(OptionValues values, Host host, List<String> warnings) {
+    SettingsBuilder(ParsedOptionValues values, HostEnvironment host, List<String> warnings) {
         this.values = values;
         this.host = host;
         this.cluster = new ClusterSettingsBuilder(values, host, warnings);
@@ -44,9 +44,9 @@ final class SettingsBuilder {
     }
 
     /** Reads an existing store's metadata. Errors are reported later, when the store opens. */
-    private static Optional<MetaFile> storeIn(Path directory) {
+    private static Optional<StoreMetadata> storeIn(Path directory) {
         try {
-            return EventStore.meta(directory);
+            return StoreMetadata.readIfPresent(directory);
         } catch (IOException _) {
             return Optional.empty();
         }
@@ -102,21 +102,13 @@ final class SettingsBuilder {
         }
     }
 
-    /** Builds the access settings. Protected mode defaults to off for stores that predate ACLs. */
     private Settings.Access access() {
         return new Settings.Access(
                 get(ConfigOptions.ACCESS_PASSWORD).orElse(null),
                 get(ConfigOptions.ACCESS_USERS_FILE)
                         .map(host.workingDirectory()::resolve)
                         .orElse(null),
-                get(ConfigOptions.ACCESS_PROTECTED_MODE).orElseGet(this::isProtectedByDefault));
-    }
-
-    /** A cloned store is new, although its id may come from a store that predates ACLs. */
-    private boolean isProtectedByDefault() {
-        return store.isEmpty()
-                || store.get().madeSinceUsers()
-                || Files.exists(directory().resolve("clone-id"));
+                get(ConfigOptions.ACCESS_PROTECTED_MODE).orElse(true));
     }
 
     private Settings settings(Settings.@Nullable Cluster clusterSettings) {
@@ -125,9 +117,10 @@ final class SettingsBuilder {
                 access(),
                 listeners.admin(),
                 new Settings.Append(get(ConfigOptions.APPEND_STRICT_VERSIONING)),
-                new Settings.Bucket(buckets()),
+                new Settings.Bucket(buckets(), get(ConfigOptions.BUCKET_COUNT).isPresent()),
                 new Settings.Cache(
                         get(ConfigOptions.CACHE_CAPACITY_BYTES),
+                        get(ConfigOptions.CACHE_READ_BYTES),
                         get(ConfigOptions.CACHE_MAPPED_FILES)),
                 clusterSettings,
                 new Settings.Erase(
@@ -145,7 +138,9 @@ final class SettingsBuilder {
                         get(ConfigOptions.SCRUB_BYTES_PER_SECOND),
                         get(ConfigOptions.SCRUB_INTERVAL_HOURS)),
                 new Settings.Segment(
-                        segmentBytes(), get(ConfigOptions.SEGMENT_SIZE_BYTES).isPresent()),
+                        segmentBytes(),
+                        get(ConfigOptions.SEGMENT_SIZE_BYTES).isPresent(),
+                        get(ConfigOptions.SEGMENT_CODEC)),
                 new Settings.SlowLog(
                         get(ConfigOptions.SLOWLOG_SLOWER_THAN_US),
                         get(ConfigOptions.SLOWLOG_MAX_LENGTH)),
@@ -157,16 +152,21 @@ final class SettingsBuilder {
                 threads(),
                 listeners.tls(),
                 new Settings.Archive(
-                        archiveDirectory().orElse(null), get(ConfigOptions.ARCHIVE_AFTER_DAYS)));
+                        archiveDirectory().orElse(null),
+                        get(ConfigOptions.ARCHIVE_AFTER_DAYS),
+                        Duration.ofSeconds(get(ConfigOptions.ARCHIVE_GRACE_SECONDS))),
+                get(ConfigOptions.DEADLINES_ENABLED),
+                get(ConfigOptions.NODE_ZONE));
     }
 
     private Settings.Limits limits() {
         return new Settings.Limits(
-                get(ConfigOptions.LIMITS_MAX_BULK_BYTES),
-                get(ConfigOptions.LIMITS_MAX_REQUEST_BYTES),
-                get(ConfigOptions.LIMITS_MAX_ARRAY_LENGTH),
-                get(ConfigOptions.LIMITS_MAX_INLINE_BYTES),
-                get(ConfigOptions.LIMITS_MAX_NESTING),
+                new RespLimits(
+                        Math.toIntExact(get(ConfigOptions.LIMITS_MAX_BULK_BYTES)),
+                        get(ConfigOptions.LIMITS_MAX_REQUEST_BYTES),
+                        get(ConfigOptions.LIMITS_MAX_ARRAY_LENGTH),
+                        get(ConfigOptions.LIMITS_MAX_NESTING),
+                        Math.toIntExact(get(ConfigOptions.LIMITS_MAX_INLINE_BYTES))),
                 get(ConfigOptions.LIMITS_MAX_CONNECTIONS),
                 get(ConfigOptions.LIMITS_OUTPUT_BUFFER_BYTES),
                 get(ConfigOptions.LIMITS_COMMANDS_IN_FLIGHT),
@@ -193,13 +193,13 @@ final class SettingsBuilder {
 
     private int partitions() {
         return get(ConfigOptions.PARTITION_COUNT)
-                .or(() -> store.map(MetaFile::partitionCount))
+                .or(() -> store.map(StoreMetadata::partitionCount))
                 .orElse(DEFAULTS.partitioning().partitionCount());
     }
 
     private long segmentBytes() {
         return get(ConfigOptions.SEGMENT_SIZE_BYTES)
-                .or(() -> store.map(MetaFile::segmentSizeBytes))
+                .or(() -> store.map(StoreMetadata::segmentSizeBytes))
                 .orElse(DEFAULTS.segmentSizeBytes());
     }
 
@@ -207,7 +207,7 @@ final class SettingsBuilder {
         return get(ConfigOptions.BUCKET_COUNT)
                 .orElseGet(() ->
                         Math.min(
-                                store.map(MetaFile::bucketCount).orElseGet(this::newBuckets),
+                                store.map(StoreMetadata::bucketCount).orElseGet(this::newBuckets),
                                 partitions()));
     }
 

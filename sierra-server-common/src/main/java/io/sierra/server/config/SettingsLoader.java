@@ -1,20 +1,15 @@
 package io.sierra.server.config;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.server.config.internal.ServerConfig;
-import io.sierra.server.text.DidYouMean;
+import io.sierra.server.text.SpellingSuggester;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +18,6 @@ import org.jspecify.annotations.Nullable;
  * this node's entry in the file's {@code [[nodes]]}, and command-line flags.
  */
 public final class SettingsLoader {
-    /** Launcher variables that share the {@code SIERRA_} prefix but are not settings. */
-    private static final List<String> OTHER_VARIABLES =
-            List.of("SIERRA_JAVA_OPTS", "SIERRA_HEAP", Host.INSTALLATION);
-
     /** The keys that connect a server to clients and nodes, which offline tools do not use. */
     private static final List<String> ONLINE_PREFIXES =
             List.of("cluster.", "network.", "node.", "replication.", "tls.");
@@ -39,17 +30,14 @@ public final class SettingsLoader {
                     ConfigOptions.ARCHIVE_GRACE_SECONDS,
                     ConfigOptions.SEGMENT_CODEC);
 
-    private final Host host;
+    private final HostEnvironment host;
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, RawSettingValue> values = new LinkedHashMap<>();
 
-    private SettingsLoader(Host host) {
+    private SettingsLoader(HostEnvironment host) {
         this.host = host;
     }
-
-    /** The loaded settings, and one line of text per warning for the user. */
-    public record Loaded(Settings settings, List<String> warnings) {}
 
     /**
      * Loads and validates all settings.
@@ -60,48 +48,42 @@ public final class SettingsLoader {
      * @param flags command-line values by key; flags that were not given are absent
      * @throws SettingsException listing every invalid setting
      */
-    public static Loaded load(Host host, @Nullable Path configFile, Map<String, String> flags)
-            throws SettingsException {
-        ServerConfig config = loadConfig(host, configFile, flags);
-        return new Loaded(config.settings(), config.warnings());
-    }
-
-    /** Like {@link #load}, but includes the settings that {@link Settings} has no component for. */
-    public static ServerConfig loadConfig(
-            Host host, @Nullable Path configFile, Map<String, String> flags)
+    public static ServerConfig load(
+            HostEnvironment host, @Nullable Path configFile, Map<String, String> flags)
             throws SettingsException {
         SettingsLoader loader = new SettingsLoader(host);
         loader.gather(loader.readFile(configFile, flags), flags);
         loader.reportUnknownKeys();
-        return loader.build();
+        ParsedOptionValues parsed = loader.parse();
+        EnvironmentVariables.checkClientPassword(host.environment(), parsed);
+        return loader.build(parsed);
     }
 
     /**
-     * Like {@link #loadConfig}, for a tool that works on a node's files. The network and cluster
-     * settings may be incomplete, and have their defaults in the result.
+     * Like {@link #load}, for a tool that works on a node's files. The network and cluster settings
+     * may be incomplete, and have their defaults in the result.
      */
-    @Internal
-    public static ServerConfig loadOfflineConfig(
-            Host host, @Nullable Path configFile, Map<String, String> flags)
+    public static ServerConfig loadOffline(
+            HostEnvironment host, @Nullable Path configFile, Map<String, String> flags)
             throws SettingsException {
         SettingsLoader loader = new SettingsLoader(host);
         ConfigFile file = loader.readFile(configFile, flags);
         loader.gather(file, flags);
         loader.reportUnknownKeys();
         loader.checkNodeSelection(file, flags, loader.removeOnlineValues());
-        return loader.build();
+        return loader.build(loader.parse());
     }
 
-    private OptionValues removeOnlineValues() {
+    private ParsedOptionValues removeOnlineValues() {
         Map<String, RawSettingValue> online = new HashMap<>(values);
         online.keySet().removeIf(key -> ONLINE_PREFIXES.stream().noneMatch(key::startsWith));
         values.keySet().removeAll(online.keySet());
-        return new OptionValues(online, problems);
+        return new ParsedOptionValues(online, problems);
     }
 
     /** Requires a node index only if the choice of the {@code [[nodes]]} entry matters. */
     private void checkNodeSelection(
-            ConfigFile file, Map<String, String> flags, OptionValues online) {
+            ConfigFile file, Map<String, String> flags, ParsedOptionValues online) {
         if (online.isSet(ConfigOptions.NODE_INDEX)) {
             if (online.isSet(ConfigOptions.NODE_COUNT)) {
                 ClusterSettingsBuilder.checkIndex(online);
@@ -117,25 +99,18 @@ public final class SettingsLoader {
         }
     }
 
-    private ServerConfig build() throws SettingsException {
-        OptionValues parsed = new OptionValues(values, problems);
+    private ParsedOptionValues parse() {
+        return new ParsedOptionValues(values, problems);
+    }
+
+    private ServerConfig build(ParsedOptionValues parsed) throws SettingsException {
         Settings settings = new SettingsBuilder(parsed, host, warnings).build();
         if (settings == null) {
             throw new SettingsException(problems);
         }
         warnOfUnusedKeys(settings);
         return new ServerConfig(
-                settings,
-                warnings,
-                Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
-                parsed.get(ConfigOptions.DEADLINES_ENABLED),
-                parsed.get(ConfigOptions.CACHE_READ_BYTES),
-                parsed.get(ConfigOptions.NODE_ZONE),
-                parsed.get(ConfigOptions.SEGMENT_CODEC),
-                parsed.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND).orElse(0L),
-                parsed.get(ConfigOptions.CLUSTER_CLONE),
-                parsed.get(ConfigOptions.BUCKET_COUNT).isPresent(),
-                EffectiveValueFormatter.of(parsed, settings));
+                settings, warnings, EffectiveSettingsFormatter.of(parsed, settings));
     }
 
     private ConfigFile readFile(@Nullable Path named, Map<String, String> flags) {
@@ -143,10 +118,12 @@ public final class SettingsLoader {
         if (file == null) {
             return ConfigFile.EMPTY;
         }
+        if (file.toFile().isFile() && file.toFile().length() == 0) { // a full disk can cause this
+            problems.add(
+                    file + " is empty: restore its settings, or add a comment to use the defaults");
+            return ConfigFile.EMPTY;
+        }
         try {
-            if (file.toFile().isFile() && file.toFile().length() == 0) {
-                warnings.add(file + " is empty and is ignored"); // a full disk can cause this
-            }
             return ConfigFile.read(file);
         } catch (IllegalArgumentException e) {
             problems.add(String.valueOf(e.getMessage()));
@@ -157,7 +134,12 @@ public final class SettingsLoader {
     private @Nullable Path find(Map<String, String> flags) {
         List<Path> found = new ArrayList<>(ConfigFile.in(host.workingDirectory()));
         found.addAll(ConfigFile.in(host.configDirectory()));
-        if (found.size() > 1) {
+        if (found.size() > 1
+                && found.get(1).resolveSibling("").equals(found.getFirst().resolveSibling(""))) {
+            problems.add(
+                    "%s and %s are both configuration files: remove one, or choose one with --config"
+                            .formatted(found.getFirst(), found.get(1)));
+        } else if (found.size() > 1) {
             warnings.add(
                     "configuration is read from "
                             + found.getFirst()
@@ -193,7 +175,7 @@ public final class SettingsLoader {
         flags.forEach((key, text) -> fromFlags.put(key, new RawSettingValue(text, flagName(key))));
 
         values.putAll(file.values());
-        values.putAll(environment());
+        values.putAll(EnvironmentVariables.read(host.environment(), problems));
         RawSettingValue index = fromFlags.getOrDefault("node.index", values.get("node.index"));
         values.putAll(entryOf(file, index));
         values.putAll(fromFlags);
@@ -216,36 +198,6 @@ public final class SettingsLoader {
                 .map(RawSettingValue::text)
                 .filter(address -> !ClusterAddressParser.isAutomatic(address))
                 .collect(Collectors.joining(","));
-    }
-
-    private Map<String, RawSettingValue> environment() {
-        Map<String, String> keys = new HashMap<>();
-        ConfigOptions.ALL
-                .values()
-                .forEach(option -> keys.put(option.environmentName(), option.key()));
-        Map<String, RawSettingValue> found = new LinkedHashMap<>();
-        new TreeMap<>(host.environment())
-                .forEach((name, text) -> {
-                    String key = keys.get(name.replace('.', '_').toUpperCase(Locale.ROOT));
-                    if (key != null) {
-                        RawSettingValue other = found.put(key, new RawSettingValue(text, name));
-                        if (other != null && !other.text().equals(text)) {
-                            problems.add(
-                                    other.origin()
-                                            + " and "
-                                            + name
-                                            + " are the same setting: unset one of them");
-                        }
-                    } else if (name.startsWith(ConfigOption.ENVIRONMENT_PREFIX)
-                            && !OTHER_VARIABLES.contains(name)) {
-                        warnings.add(
-                                "environment variable "
-                                        + name
-                                        + " is not a setting"
-                                        + hint(name, keys.keySet()));
-                    }
-                });
-        return found;
     }
 
     /** Returns this node's {@code [[nodes]]} entry. An invalid index is reported later. */
@@ -286,7 +238,7 @@ public final class SettingsLoader {
                         .filter(key -> key.startsWith(word + "."))
                         .collect(Collectors.joining(", "));
         return group.isEmpty()
-                ? DidYouMean.nearest(word, known)
+                ? SpellingSuggester.nearest(word, known)
                         .map(key -> "; did you mean " + key + "?")
                         .orElse("")
                 : "; this is a section with the settings " + group;

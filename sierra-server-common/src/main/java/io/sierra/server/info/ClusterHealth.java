@@ -1,12 +1,9 @@
 package io.sierra.server.info;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.ClusterStatus.Member;
-import io.sierra.cluster.ClusterStatus.Partition;
-import io.sierra.cluster.membership.Hello;
-import io.sierra.server.info.internal.ClusterNodes;
-import io.sierra.server.info.internal.QuorumReport;
-import io.sierra.server.info.internal.ReplicaProblems;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Member;
+import io.sierra.cluster.status.ClusterStatus.Partition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,18 +54,9 @@ public record ClusterHealth(ClusterStatus status) {
         return partitions(partition -> !up.contains(partition.leader()));
     }
 
-    /** Returns the partitions with too many voters on nodes that are down or incompatible. */
-    public List<Partition> withoutMajority() {
-        return withoutMajority(/* extraFailures= */ 0);
-    }
-
     /** Returns the partitions that would lose their quorum if one more node failed. */
     public List<Partition> withoutSpareNode() {
-        return withoutMajority(/* extraFailures= */ 1);
-    }
-
-    private List<Partition> withoutMajority(int extraFailures) {
-        return partitions(it -> ClusterNodes.lacksMajority(status, it, extraFailures));
+        return partitions(it -> ClusterNodes.lacksMajority(status, it, /* extraFailures= */ 1));
     }
 
     /** Returns the under-replicated partitions, as while a single node grows into a cluster. */
@@ -166,8 +154,8 @@ public record ClusterHealth(ClusterStatus status) {
                 .toList();
     }
 
-    private static Hello.Room diskSpaceOf(Member member) {
-        return new Hello.Room(member.usableBytes(), member.totalBytes());
+    private static Handshake.Room diskSpaceOf(Member member) {
+        return new Handshake.Room(member.usableBytes(), member.totalBytes(), /* isFull= */ false);
     }
 
     /** Returns true if all partitions accept appends and have their target placement. */

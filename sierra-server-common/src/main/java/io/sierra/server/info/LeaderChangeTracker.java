@@ -1,8 +1,8 @@
 package io.sierra.server.info;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.ClusterStatus.Member;
-import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Member;
+import io.sierra.cluster.status.ClusterStatus.Partition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,10 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts each partition's recent leader changes that maintenance does not explain. A count restarts
- * after a quiet period, a change of placement, or the start of a node. Repeated starts of the same
- * node do not restart the count, so a crash loop is still reported. One thread samples, and any
- * thread may read.
+ * Detects unstable leadership, by counting each partition's recent leader changes that maintenance
+ * does not explain. A count is reset after a quiet period, when the placement of replicas changes,
+ * or when a node starts. Repeated starts of the same node do not reset the count, so a crash loop
+ * is still reported. One thread samples, and any thread may read.
  */
 final class LeaderChangeTracker {
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -1,66 +1,62 @@
 package io.sierra.server.info;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.server.internal.PollerRegistry;
-import io.sierra.server.internal.StateBudget;
+import io.sierra.server.consumers.FeedConsumerRegistry;
+import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.storage.concurrent.Published;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramIterationValue;
 
 /** The server's connection and error counters, and the totals of its per-event-loop counters. */
 public final class ServerMetrics {
     private static final int LONGEST_ERROR_CODE = 32;
 
     private final List<String> commandNames;
-    private final List<LoopMetrics> loops;
-    private final StateBudget stateBudget;
-    private final PollerRegistry pollers;
+    private final List<EventLoopMetrics> loops;
+    private final StateMemoryBudget stateBudget;
+    private final FeedConsumerRegistry pollers;
     private final AtomicInteger connected = new AtomicInteger();
     private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
     private final LongAdder accepted = new LongAdder();
     private final LongAdder refused = new LongAdder();
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
-    private final NamesInUse channels = new NamesInUse();
-    private final NamesInUse patterns = new NamesInUse();
+    private final ChannelSubscriberCounts channels = new ChannelSubscriberCounts();
+    private final ChannelSubscriberCounts patterns = new ChannelSubscriberCounts();
     @Published private volatile long commandsPerSecond;
     private long commandsAtLastTick;
 
     /** Creates the counters. Commands are identified by their index in the lower-case name list. */
-    public ServerMetrics(List<String> commandNames, int loopCount) {
-        this(commandNames, loopCount, new StateBudget(/* memoryBytes= */ 0));
-    }
-
-    /** Also takes the server's budget for state. */
-    @Internal
-    public ServerMetrics(List<String> commandNames, int loopCount, StateBudget stateBudget) {
+    public ServerMetrics(List<String> commandNames, int loopCount, StateMemoryBudget stateBudget) {
         this.stateBudget = stateBudget;
-        this.pollers = new PollerRegistry(stateBudget);
+        this.pollers = new FeedConsumerRegistry(stateBudget);
         this.commandNames = List.copyOf(commandNames);
         this.loops =
-                Stream.generate(() -> new LoopMetrics(commandNames.size()))
+                Stream.generate(() -> new EventLoopMetrics(commandNames.size()))
                         .limit(loopCount)
                         .toList();
     }
 
     /** Returns the budget for state that outlives connections. */
-    @Internal
-    public StateBudget stateBudget() {
+    public StateMemoryBudget stateBudget() {
         return stateBudget;
     }
 
     /** Returns the {@code EFEED} consumers that have a name. */
-    @Internal
-    public PollerRegistry pollers() {
+    public FeedConsumerRegistry pollers() {
         return pollers;
     }
 
-    public LoopMetrics loop(int index) {
+    public EventLoopMetrics loop(int index) {
         return loops.get(index);
     }
 
@@ -111,11 +107,11 @@ public final class ServerMetrics {
         }
     }
 
-    public NamesInUse channels() {
+    public ChannelSubscriberCounts channels() {
         return channels;
     }
 
-    public NamesInUse patterns() {
+    public ChannelSubscriberCounts patterns() {
         return patterns;
     }
 
@@ -129,7 +125,7 @@ public final class ServerMetrics {
 
     /** Resets the per-command and per-error counters, for {@code CONFIG RESETSTAT}. */
     public void reset() {
-        loops.forEach(LoopMetrics::reset);
+        loops.forEach(EventLoopMetrics::reset);
         errors.clear();
     }
 
@@ -145,7 +141,7 @@ public final class ServerMetrics {
 
     /** Returns the number of commands since startup, including unknown commands. */
     public long commands() {
-        return loops.stream().mapToLong(LoopMetrics::commands).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::commands).sum();
     }
 
     long commandsPerSecond() {
@@ -153,23 +149,23 @@ public final class ServerMetrics {
     }
 
     public long inputBytes() {
-        return loops.stream().mapToLong(LoopMetrics::inputBytes).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::inputBytes).sum();
     }
 
     public long outputBytes() {
-        return loops.stream().mapToLong(LoopMetrics::outputBytes).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::outputBytes).sum();
     }
 
     public long pushedEvents() {
-        return loops.stream().mapToLong(LoopMetrics::pushedEvents).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::pushedEvents).sum();
     }
 
     public long readCacheHits() {
-        return loops.stream().mapToLong(LoopMetrics::readCacheHits).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::readCacheHits).sum();
     }
 
     public long readCacheMisses() {
-        return loops.stream().mapToLong(LoopMetrics::readCacheMisses).sum();
+        return loops.stream().mapToLong(EventLoopMetrics::readCacheMisses).sum();
     }
 
     public Map<String, Long> errors() {
@@ -186,23 +182,35 @@ public final class ServerMetrics {
                     if (totals.calls > 0) {
                         latencies.put(
                                 name,
-                                new CommandLatencies(
-                                        totals.calls,
-                                        LatencyHistogram.upToMicros(totals.latencies)));
+                                new CommandLatencies(totals.calls, upToMicros(totals.latencies)));
                     }
                 });
         return latencies;
     }
 
+    /** Returns the cumulative number of calls for each power-of-two bound in microseconds. */
+    private static SequencedMap<Long, Long> upToMicros(Histogram latencies) {
+        SequencedMap<Long, Long> upTo = new LinkedHashMap<>();
+        long micros = 1;
+        for (HistogramIterationValue step : latencies.recordedValues()) {
+            while (TimeUnit.MICROSECONDS.toNanos(micros) < step.getValueIteratedTo()) {
+                micros *= 2;
+            }
+            upTo.put(micros, step.getTotalCountToThisValue());
+        }
+        return upTo;
+    }
+
     /** Returns the call statistics of each command that was used, by name. */
-    public Map<String, CommandCounts> commandCounts() {
-        Map<String, CommandCounts> counts = new TreeMap<>();
+    public Map<String, CommandCallStatistics> commandCounts() {
+        Map<String, CommandCallStatistics> counts = new TreeMap<>();
         commandTotals()
                 .forEach((name, totals) ->
                         counts.put(
                                 name,
-                                new CommandCounts(
-                                        LatencyHistogram.durations(totals.latencies, totals.nanos),
+                                new CommandCallStatistics(
+                                        totals.latencies,
+                                        totals.nanos,
                                         totals.failed,
                                         totals.rejected)));
         return counts;
@@ -211,12 +219,12 @@ public final class ServerMetrics {
     Map<String, CommandMetrics.Totals> commandTotals() {
         Map<String, CommandMetrics.Totals> used = new TreeMap<>();
         for (int command = 0; command < commandNames.size(); command++) {
-            CommandMetrics.Totals totals = new CommandMetrics.Totals();
-            for (LoopMetrics loop : loops) {
-                loop.addTo(command, totals);
-            }
-            if (!totals.isEmpty()) {
-                used.put(commandNames.get(command), totals);
+            String name = commandNames.get(command);
+            for (EventLoopMetrics loop : loops) {
+                CommandMetrics metrics = loop.find(command);
+                if (metrics != null) {
+                    metrics.addTo(used.computeIfAbsent(name, _ -> new CommandMetrics.Totals()));
+                }
             }
         }
         return used;

@@ -2,7 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;

@@ -2,7 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.server.internal.VisibleCounts;
+import io.sierra.server.state.VisibleStreamCounter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
@@ -70,7 +70,7 @@ final class StreamCountCache {
         long[] ends = reader.watermarks(partitioning);
         try {
             EventCounts counts =
-                    new VisibleCounts(NO_PREFIX, reader, ends).count(EventGrouping.NONE);
+                    new VisibleStreamCounter(NO_PREFIX, reader, ends).count(EventGrouping.NONE);
             long absentEvents = Math.max(0, Arrays.stream(ends).sum() - counts.events());
             last = new Count(counts.streams(), absentEvents);
         } catch (IOException | RuntimeException e) {

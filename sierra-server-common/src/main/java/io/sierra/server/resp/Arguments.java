@@ -22,6 +22,7 @@ public final class Arguments {
     private ArgumentKind @Nullable [] kinds;
 
     private int count;
+    private boolean isCut;
     private @Nullable String refusal;
 
     Arguments(int expectedCount) {
@@ -42,6 +43,13 @@ public final class Arguments {
     public static Arguments of(List<byte[]> elements) {
         Arguments request = new Arguments(elements.size());
         elements.forEach(request::add);
+        return request;
+    }
+
+    /** Creates the placeholder of a discarded request, which is answered with {@code refusal}. */
+    public static Arguments refused(String refusal) {
+        Arguments request = new Arguments(0);
+        request.refuse(refusal);
         return request;
     }
 
@@ -105,11 +113,6 @@ public final class Arguments {
         return equalsIgnoringCase(bytes(index), keyword) && kind(index).isText();
     }
 
-    /** Returns true if the command name equals the upper-case name, ignoring ASCII case. */
-    public boolean isNamed(String name) {
-        return equalsIgnoringCase(bytes(0), name);
-    }
-
     /**
      * Returns the error for a well-formed request that the decoder discarded, for example for
      * exceeding a size limit. Returns null for an ordinary request.
@@ -134,7 +137,13 @@ public final class Arguments {
             shorter.add(values[i]);
         }
         shorter.add(placeholder.getBytes(StandardCharsets.UTF_8));
+        shorter.isCut = true;
         return shorter;
+    }
+
+    /** Returns true if the last element is the placeholder of {@link #cut}. */
+    public boolean isCut() {
+        return isCut;
     }
 
     void add(byte[] bulk) {

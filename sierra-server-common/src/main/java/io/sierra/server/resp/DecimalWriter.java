@@ -2,10 +2,8 @@ package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.sierra.protocol.internal.Internal;
 
 /** Writes numbers as decimal text without allocating. */
-@Internal
 public final class DecimalWriter {
     private static final int LARGEST_SMALL = 999;
 

@@ -1,10 +1,9 @@
 package io.sierra.server.resp;
 
-import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
+import static io.sierra.server.text.ExceptionMessageSimplifier.withoutClassNames;
 
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.Failure.AllocationFailed;
@@ -16,6 +15,7 @@ import io.sierra.protocol.reply.Failure.ListIncomplete;
 import io.sierra.protocol.reply.Failure.MailboxFull;
 import io.sierra.protocol.reply.Failure.MemoryFull;
 import io.sierra.protocol.reply.Failure.NoLeader;
+import io.sierra.protocol.reply.Failure.NoMajority;
 import io.sierra.protocol.reply.Failure.NoSuchPartition;
 import io.sierra.protocol.reply.Failure.NoSuchSubscription;
 import io.sierra.protocol.reply.Failure.OutcomeUnknown;
@@ -27,10 +27,11 @@ import io.sierra.protocol.reply.Failure.ReadFailed;
 import io.sierra.protocol.reply.Failure.ShuttingDown;
 import io.sierra.protocol.reply.Failure.TooManySubscriptions;
 import io.sierra.protocol.reply.Failure.TransactionTooLarge;
+import io.sierra.protocol.reply.Failure.UnconfirmedUsers;
 import io.sierra.protocol.reply.Failure.WriteDelayed;
 import io.sierra.protocol.reply.Failure.WriteFailed;
 import io.sierra.protocol.reply.Failure.WrongExpectedVersion;
-import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.resources.BulkWritePolicy;
 import java.time.Duration;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -157,6 +158,18 @@ public final class ErrorReplies {
                             ("partition " + partition + " has no leader:")
                                     + " no quorum, or an election is in progress; nothing was done,"
                                     + " try again");
+            case NoMajority() ->
+                    text(
+                            ErrorCode.TRYAGAIN,
+                            "this node cannot reach a majority of the cluster, so its data may be"
+                                    + " stale; try another node, or restart this node with"
+                                    + " cluster.reads = local to read its data");
+            case UnconfirmedUsers() ->
+                    text(
+                            ErrorCode.TRYAGAIN,
+                            "this node cannot confirm its user accounts with a majority of the"
+                                + " cluster; nothing was done, try another node, or restart this"
+                                + " node with cluster.reads = local to use its last known users");
             case PartitionUnreachable(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,
@@ -187,8 +200,8 @@ public final class ErrorReplies {
      */
     public static String ofAppend(Failure failure, PartitionKey key) {
         return failure instanceof EventIdConflict(_, var stream, _)
-                        && !key.equals(KeyRule.NAME.keyOf(stream))
-                        && !key.equals(KeyRule.TAG.keyOf(stream))
+                        && !key.equals(PartitionKeyRule.NAME.keyOf(stream))
+                        && !key.equals(PartitionKeyRule.TAG.keyOf(stream))
                 ? of(failure) + "; this append is for partition key " + key
                 : of(failure);
     }
@@ -222,7 +235,6 @@ public final class ErrorReplies {
     }
 
     /** Replaces the cause of a {@code TRYAGAIN} error, which on a fenced node is the fence. */
-    @Internal
     public static String onFencedNode(String text) {
         return TRY_AGAIN
                 .matcher(text)
@@ -254,7 +266,7 @@ public final class ErrorReplies {
 
     /** The nodes of a cluster tell each other only that they cannot write, and their free space. */
     private static String inodeHint(long usableBytes) {
-        return usableBytes > 2 * BulkWriteRule.RESERVED_BYTES
+        return usableBytes > 2 * BulkWritePolicy.RESERVED_BYTES
                 ? "; a node with this much space may have run out of inodes (see df -i), and logs"
                         + " the cause"
                 : "";

@@ -1,7 +1,7 @@
 package io.sierra.server.resp;
 
 import io.sierra.server.resp.EventMapEncoder.AsciiArray;
-import io.sierra.server.resp.internal.EventFields.Field;
+import io.sierra.server.resp.EventReplyFormat.Field;
 import io.sierra.storage.read.EventView;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -241,7 +241,8 @@ final class EventMapEncoder {
         }
 
         private void uuid(long mostSignificantBits, long leastSignificantBits) {
-            UuidText.write(mostSignificantBits, leastSignificantBits, array, take(UuidText.LENGTH));
+            UuidWriter.write(
+                    mostSignificantBits, leastSignificantBits, array, take(UuidWriter.LENGTH));
         }
 
         AsciiArray decimal(long value) {

@@ -1,10 +1,7 @@
 package io.sierra.server.resp;
 
-import io.netty.buffer.ByteBuf;
 import io.sierra.protocol.command.Command;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult.Appended;
-import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
@@ -60,20 +57,12 @@ public final class EventReplies {
         }
     }
 
-    public static void appended(Appended result, RespWriter writer) {
-        appended(result, /* moreKeys= */ 0, writer);
-    }
-
     private static void appended(Appended result, int moreKeys, RespWriter writer) {
         writer.mapHeader(6 + moreKeys);
         EventMapEncoder.of(writer.version()).writePosition(result, writer);
     }
 
     /** Writes the reply to EMAPPEND, a map of 5 entries that ends with the array of events. */
-    public static void appendedMany(Appended result, RespWriter writer) {
-        appendedMany(result, /* moreKeys= */ 0, writer);
-    }
-
     private static void appendedMany(Appended result, int moreKeys, RespWriter writer) {
         int count = result.events().size();
         writer.mapHeader(5 + moreKeys);
@@ -93,8 +82,7 @@ public final class EventReplies {
     }
 
     /** Writes an event as a map, or as an array of the selected fields. */
-    @Internal
-    public static void event(EventView event, EventFields fields, RespWriter writer) {
+    public static void event(EventView event, EventReplyFormat fields, RespWriter writer) {
         if (fields.isMap()) {
             event(event, writer);
         } else {
@@ -155,35 +143,13 @@ public final class EventReplies {
         }
     }
 
-    /**
-     * Writes the reply to ESCAN or EPSCAN, a map of 2 entries.
-     *
-     * @param count the number of events in {@code events}
-     * @param events the encoded events, buffered separately because the count precedes them; this
-     *     method consumes the buffer
-     */
-    public static void page(boolean hasMore, int count, ByteBuf events, RespWriter writer) {
-        pageHeader(hasMore, count, /* laterFields= */ 0, writer);
-        writer.frames(events);
-    }
-
     /** Starts the reply to a scan. The caller then writes the events and the later fields. */
-    @Internal
     public static void pageHeader(boolean hasMore, int count, int laterFields, RespWriter writer) {
         writer.mapHeader(2 + laterFields);
         writer.key(HAS_MORE);
         writer.bool(hasMore);
         writer.key(EVENTS);
         writer.arrayHeader(count);
-    }
-
-    /**
-     * Starts the reply to a filtered scan. The caller then writes the events and {@link #next}.
-     *
-     * @param next the version or sequence at which to continue, or -1 if no events remain
-     */
-    public static void selectedPage(long next, int count, RespWriter writer) {
-        pageHeader(next >= 0, count, /* laterFields= */ 1, writer);
     }
 
     /** Starts a filtered poll's result. The caller then writes the events and {@link #next}. */
@@ -212,13 +178,5 @@ public final class EventReplies {
         writer.uuid(
                 result.partitionKey().mostSignificantBits(),
                 result.partitionKey().leastSignificantBits());
-    }
-
-    /**
-     * @deprecated Use the overload with a leader, and pass {@link #NO_LEADER}.
-     */
-    @Deprecated
-    public static void answer(Command.Write command, Appended result, RespWriter writer) {
-        answer(command, result, NO_LEADER, writer);
     }
 }

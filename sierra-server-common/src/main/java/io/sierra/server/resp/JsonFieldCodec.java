@@ -1,6 +1,6 @@
 package io.sierra.server.resp;
 
-import io.sierra.server.text.JsonDocument;
+import io.sierra.server.text.JsonValidator;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,7 +33,7 @@ final class JsonFieldCodec {
      * @param reserve receives the length of the result before it is allocated
      */
     static byte @Nullable [] write(List<byte[]> fields, long maxEscapeBytes, LongConsumer reserve) {
-        JsonDocument document = new JsonDocument();
+        JsonValidator document = new JsonValidator();
         long escapeBytes = 0;
         BitSet embedded = new BitSet();
         long length = 1;

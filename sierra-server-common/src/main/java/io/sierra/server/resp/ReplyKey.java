@@ -3,9 +3,10 @@ package io.sierra.server.resp;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A pre-encoded map key or push type. In RESP3 it is a simple string, because SierraDB's clients
- * skip other keys. In RESP2 it is a bulk string, because some RESP2 clients convert simple strings
- * inside arrays to {@code true}.
+ * A constant string in replies, such as a map key or the type of a push message, encoded in advance
+ * for both protocol versions. In RESP3 it is a simple string, because SierraDB's clients skip other
+ * keys. In RESP2 it is a bulk string, because some RESP2 clients convert simple strings inside
+ * arrays to {@code true}.
  */
 public final class ReplyKey {
     private final byte[] bulk;

@@ -22,6 +22,7 @@ public final class RequestDecoder {
         ELEMENT,
         BODY,
         DROPPED_BODY,
+        DROPPED_INLINE,
         BROKEN
     }
 
@@ -42,7 +43,7 @@ public final class RequestDecoder {
     private static final int STEP_BYTES = 16 << 10;
 
     private final RespLimits limits;
-    private final RequestMemory memory;
+    private final RequestMemoryBudget memory;
 
     /** Remaining elements per nesting level. Level 0 is the request itself. */
     private final int[] remaining;
@@ -69,11 +70,11 @@ public final class RequestDecoder {
     private @Nullable ProtocolException cause;
 
     public RequestDecoder(RespLimits limits) {
-        this(limits, RequestMemory.UNLIMITED);
+        this(limits, RequestMemoryBudget.UNLIMITED);
     }
 
     /** Creates a decoder that rejects requests for which it cannot reserve memory. */
-    public RequestDecoder(RespLimits limits, RequestMemory memory) {
+    public RequestDecoder(RespLimits limits, RequestMemoryBudget memory) {
         this.limits = limits;
         this.memory = memory;
         this.remaining = new int[limits.maxNestingDepth() + 1];
@@ -120,6 +121,24 @@ public final class RequestDecoder {
         return finishedBytes;
     }
 
+    /** Like {@link #heldBytes}, plus the unfinished line in the caller's buffer. */
+    public long partialRequestBytes() {
+        return heldBytes() + scanned;
+    }
+
+    /**
+     * Frees the memory of the partially decoded request. The rest of the request is discarded when
+     * it arrives, and the request is then rejected for lack of memory. A short request is kept: it
+     * may be a MULTI, whose commands would otherwise run one by one.
+     */
+    public void rejectPartialRequest() {
+        if (heldBytes() > STEP_BYTES) {
+            refuseForMemory(/* neededBytes= */ 0);
+        } else if (state == State.REQUEST && scanned > STEP_BYTES) {
+            refuseInline();
+        }
+    }
+
     /** Performs one step of the state machine. Returns false if more bytes are needed. */
     private boolean advance(ByteBuf in) throws ProtocolException {
         return switch (state) {
@@ -127,6 +146,7 @@ public final class RequestDecoder {
             case ELEMENT -> readShortBulk(in) || readElement(in);
             case BODY -> readBody(in);
             case DROPPED_BODY -> dropBody(in);
+            case DROPPED_INLINE -> dropInline(in);
             case BROKEN -> throw brokenBefore();
         };
     }
@@ -152,8 +172,8 @@ public final class RequestDecoder {
         if (end < 0) {
             return false;
         }
-        long count = LengthParser.parse(in, in.readerIndex() + 1, end);
-        if (count == LengthParser.INVALID || count > limits.maxArrayLength()) {
+        long count = RespLengthParser.parse(in, in.readerIndex() + 1, end);
+        if (count == RespLengthParser.INVALID || count > limits.maxArrayLength()) {
             throw ProtocolException.of("invalid multibulk length");
         }
         endLine(in, end);
@@ -171,7 +191,11 @@ public final class RequestDecoder {
     private boolean readInline(ByteBuf in) throws ProtocolException {
         int lineFeed = find('\n', in, "too big inline request");
         if (lineFeed < 0) {
-            return false;
+            if (mayBufferLine()) {
+                return false;
+            }
+            refuseInline();
+            return true;
         }
         byte[] line = new byte[lineFeed - in.readerIndex()];
         in.readBytes(line).skipBytes(1);
@@ -179,6 +203,32 @@ public final class RequestDecoder {
         Arguments parsed = InlineCommandParser.parse(line);
         finished = parsed;
         finishedBytes = parsed == null ? 0 : parsed.heldBytes();
+        if (finishedBytes > STEP_BYTES && !memory.tryTake(finishedBytes, finishedBytes)) {
+            finished = Arguments.refused(memoryRefusal(finishedBytes));
+            finishedBytes = 0;
+        }
+        return true;
+    }
+
+    /** Returns true if the unfinished line may stay in the caller's buffer, which counts it. */
+    private boolean mayBufferLine() {
+        return scanned <= STEP_BYTES || memory.tryTake(/* moreBytes= */ 0, scanned);
+    }
+
+    private void refuseInline() {
+        request = Arguments.refused(memoryRefusal(scanned));
+        scanned = 0;
+        state = State.DROPPED_INLINE;
+    }
+
+    private boolean dropInline(ByteBuf in) {
+        int beforeLineFeed = in.bytesBefore((byte) '\n');
+        if (beforeLineFeed < 0) {
+            in.skipBytes(in.readableBytes());
+            return false;
+        }
+        in.skipBytes(beforeLineFeed + 1);
+        requestDone();
         return true;
     }
 
@@ -235,7 +285,7 @@ public final class RequestDecoder {
             case '>' -> beginAggregate(ArgumentKind.PUSH, 1, in, end);
             case '%' -> beginAggregate(ArgumentKind.MAP, 2, in, end);
             case ':' -> {
-                if (!LengthParser.isNumber(in, in.readerIndex() + 1, end)) {
+                if (!RespLengthParser.isNumber(in, in.readerIndex() + 1, end)) {
                     throw ProtocolException.of("invalid number");
                 }
                 readLine(ArgumentKind.NUMBER, in, end);
@@ -263,7 +313,7 @@ public final class RequestDecoder {
 
     private void beginAggregate(ArgumentKind kind, int elementsPerCount, ByteBuf in, int end)
             throws ProtocolException {
-        long count = LengthParser.parse(in, in.readerIndex() + 1, end);
+        long count = RespLengthParser.parse(in, in.readerIndex() + 1, end);
         if (count < 0 || count > limits.maxArrayLength()) {
             throw ProtocolException.of("invalid multibulk length");
         }
@@ -282,7 +332,7 @@ public final class RequestDecoder {
     }
 
     private void beginBody(ArgumentKind kind, ByteBuf in, int end) throws ProtocolException {
-        long length = LengthParser.parse(in, in.readerIndex() + 1, end);
+        long length = RespLengthParser.parse(in, in.readerIndex() + 1, end);
         int minLength = kind == ArgumentKind.VERBATIM ? TEXT_FORMAT.length : 0;
         if (length < minLength || length > RespLimits.LARGEST_BULK_BYTES) {
             throw ProtocolException.of("invalid bulk length");
@@ -328,21 +378,33 @@ public final class RequestDecoder {
             return true;
         }
         long more = Math.max(lengthBytes - grantedBytes, STEP_BYTES);
-        if (memory.tryTake(more)) {
+        long declaredBytes = Arguments.heldBytes(requestBytes, request.count() + remaining[0]);
+        long neededBytes = Math.max(lengthBytes, declaredBytes);
+        if (memory.tryTake(more, neededBytes)) {
             grantedBytes += more;
             return true;
         }
-        request.refuse(ErrorReplies.of(new Failure.MemoryFull(lengthBytes, memory.limitBytes())));
+        refuseForMemory(neededBytes);
         return false;
+    }
+
+    private void refuseForMemory(long neededBytes) {
+        request.refuse(memoryRefusal(neededBytes));
+        if (state == State.BODY) {
+            body = EMPTY;
+            bytesToDrop = (long) bodyLength - bodyFilled + LINE_END_LENGTH;
+            state = State.DROPPED_BODY;
+        }
+    }
+
+    private String memoryRefusal(long neededBytes) {
+        return ErrorReplies.of(new Failure.MemoryFull(neededBytes, memory.limitBytes()));
     }
 
     private boolean readBody(ByteBuf in) {
         int available = Math.min(in.readableBytes(), bodyLength - bodyFilled);
         if (available > 0) {
             if (!growBody(bodyFilled + available)) {
-                body = EMPTY;
-                bytesToDrop = (long) bodyLength - bodyFilled + LINE_END_LENGTH;
-                state = State.DROPPED_BODY;
                 return true;
             }
             in.readBytes(body, bodyFilled, available);
@@ -423,6 +485,9 @@ public final class RequestDecoder {
     /** Returns the index of the carriage return once the following byte has arrived, or else -1. */
     private int lineEnd(ByteBuf in, String problemIfTooLong) throws ProtocolException {
         int end = find('\r', in, problemIfTooLong);
+        if (end < 0 && !mayBufferLine()) {
+            throw ProtocolException.of(problemIfTooLong); // clients send long values as bulks
+        }
         return end >= 0 && end + 1 < in.writerIndex() ? end : -1;
     }
 

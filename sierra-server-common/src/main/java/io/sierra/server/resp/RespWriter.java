@@ -2,13 +2,14 @@ package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ public final class RespWriter {
     private static final int MAX_LONG_DIGITS = 20;
     private static final short CRLF = '\r' << 8 | '\n';
 
-    /** Bounds an error whose author did not shorten a quoted argument with {@link Excerpt}. */
+    /** Bounds an error whose author did not shorten a quoted argument with {@link TextExcerpt}. */
     private static final int MAX_ERROR_LENGTH = 4096;
 
     private final ByteBuf out;
@@ -29,7 +30,7 @@ public final class RespWriter {
     private final boolean resp3;
 
     /** Receives large values by reference. Null if all values are copied. */
-    private final @Nullable Frames frames;
+    private final @Nullable RespBuffer frames;
 
     private final int longFromBytes;
 
@@ -39,12 +40,12 @@ public final class RespWriter {
     }
 
     /** Creates a writer that streams values of {@code longFromBytes} or more, without copying. */
-    public RespWriter(Frames frames, RespVersion version, int longFromBytes) {
+    public RespWriter(RespBuffer frames, RespVersion version, int longFromBytes) {
         this(frames.bytes(), version, frames, longFromBytes);
     }
 
     private RespWriter(
-            ByteBuf out, RespVersion version, @Nullable Frames frames, int longFromBytes) {
+            ByteBuf out, RespVersion version, @Nullable RespBuffer frames, int longFromBytes) {
         this.out = out;
         this.version = version;
         this.resp3 = version == RespVersion.RESP3;
@@ -80,7 +81,7 @@ public final class RespWriter {
      * text} starts with the code.
      */
     public void error(String text) {
-        line('-', Excerpt.ofMessage(text, MAX_ERROR_LENGTH));
+        line('-', TextExcerpt.ofMessage(text, MAX_ERROR_LENGTH));
     }
 
     /** Writes a map key or push type: a simple string in RESP3, a bulk string in RESP2. */
@@ -93,9 +94,9 @@ public final class RespWriter {
         if (resp3) {
             out.writeByte('+');
         } else {
-            header('$', UuidText.LENGTH);
+            header('$', UuidWriter.LENGTH);
         }
-        UuidText.write(mostSignificantBits, leastSignificantBits, out);
+        UuidWriter.write(mostSignificantBits, leastSignificantBits, out);
         out.writeShort(CRLF);
     }
 
@@ -119,14 +120,7 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    /** Writes a bulk string, consuming all readable bytes of the buffer. */
-    public void bulk(ByteBuf bytes) {
-        header('$', bytes.readableBytes());
-        out.writeBytes(bytes);
-        out.writeShort(CRLF);
-    }
-
-    public void bulk(Frames text) {
+    public void bulk(RespBuffer text) {
         header('$', text.lengthBytes());
         frames(text);
         out.writeShort(CRLF);
@@ -155,7 +149,7 @@ public final class RespWriter {
     /** Writes a value's raw bytes: copies a small value, and keeps a large one for streaming. */
     void value(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
         if (frames != null && lengthBytes >= longFromBytes) {
-            frames.add(new PlainValue(keep.get()));
+            frames.add(new RawStreamedValue(keep.get()));
         } else {
             ByteBuffer target = beginBytes(lengthBytes);
             copy.accept(target);
@@ -194,6 +188,20 @@ public final class RespWriter {
 
     public void integer(long value) {
         header(':', value);
+    }
+
+    /** Writes a non-negative integer, or null for a negative value, which stands for none. */
+    public void integerOrNull(long value) {
+        if (value < 0) {
+            nullValue();
+        } else {
+            integer(value);
+        }
+    }
+
+    public void bulkArray(Collection<String> texts) {
+        arrayHeader(texts.size());
+        texts.forEach(this::bulk);
     }
 
     /** Starts a map of {@code size} entries, or in RESP2 an array of twice as many elements. */
@@ -277,17 +285,17 @@ public final class RespWriter {
     }
 
     /** Moves all encoded frames, including their large values, out of {@code encoded}. */
-    public void frames(Frames encoded) {
+    public void frames(RespBuffer encoded) {
         frames(encoded, encoded.bytes().readableBytes());
     }
 
     /** Moves the first {@code lengthBytes} of the frames, with any large values among them. */
-    public void frames(Frames encoded, int lengthBytes) {
+    public void frames(RespBuffer encoded, int lengthBytes) {
         encoded.moveTo(this, lengthBytes);
     }
 
     /** Appends a large value, and takes ownership of it. */
-    void longValue(LongValue value) {
+    void longValue(StreamedValue value) {
         if (frames != null && value.lengthBytes() >= longFromBytes) {
             frames.add(value);
             return;

@@ -1,6 +1,7 @@
 /**
- * The Redis protocol (RESP). Start with {@link RequestDecoder} for input and {@link RespWriter} for
- * output. The {@code …Replies} classes encode events, streams and errors.
+ * The server's codec for the Redis protocol (RESP2 and RESP3). It decodes requests, and encodes
+ * replies, including events and errors. Large payloads are streamed instead of buffered. Start with
+ * {@link RequestDecoder} for input and {@link RespWriter} for output.
  */
 @NullMarked
 package io.sierra.server.resp;

@@ -2,7 +2,6 @@ package io.sierra.server.text;
 
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.sierra.server.text.internal.ByteSearch;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +9,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
+/** Checks whether bytes are valid UTF-8, with a fast path for ASCII. */
 public final class Utf8 {
     private static final int PART_BYTES = 16 << 10;
 

@@ -1,97 +1,64 @@
 package io.sierra.server.tls;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.HexFormat;
+import org.apache.kerby.asn1.Asn1;
+import org.apache.kerby.asn1.type.Asn1Constructed;
+import org.apache.kerby.asn1.type.Asn1Integer;
+import org.apache.kerby.asn1.type.Asn1Null;
+import org.apache.kerby.asn1.type.Asn1ObjectIdentifier;
+import org.apache.kerby.asn1.type.Asn1OctetString;
+import org.apache.kerby.asn1.type.Asn1Sequence;
+import org.apache.kerby.asn1.type.Asn1Type;
 
 /**
  * Converts PKCS#1 and SEC1 private keys, which many tools still write, to PKCS#8, the only format
- * that the JDK reads. PKCS#8 wraps the same key with its algorithm:
+ * that the JDK reads. PKCS#8 wraps the same key with its algorithm.
  *
- * <pre>
- * SEQUENCE { INTEGER 0, SEQUENCE { algorithm, parameters }, OCTET STRING key }
- * </pre>
+ * <p>Bouncy Castle needs no such class, but its large signed jars slow down each start of the
+ * server.
  */
 final class LegacyKeyConverter {
-    private static final int INTEGER = 0x02;
-    private static final int OCTET_STRING = 0x04;
-    private static final int SEQUENCE = 0x30;
+    private static final String RSA_ENCRYPTION = "1.2.840.113549.1.1.1";
+    private static final String EC_PUBLIC_KEY = "1.2.840.10045.2.1";
 
-    /** Tag of the curve in a SEC1 key. */
-    private static final int CURVE = 0xa0;
-
-    /** The algorithm rsaEncryption, 1.2.840.113549.1.1.1, and NULL for its parameters. */
-    private static final byte[] RSA = HexFormat.of().parseHex("06092a864886f70d0101010500");
-
-    /** The algorithm ecPublicKey, 1.2.840.10045.2.1. Its parameters are the curve. */
-    private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
+    /** In a SEC1 key, the curve follows the version and the private value. */
+    private static final int CURVE_INDEX = 2;
 
     private LegacyKeyConverter() {}
 
-    static PKCS8EncodedKeySpec ofPkcs1(byte[] key) {
-        return pkcs8(RSA, key);
+    static PKCS8EncodedKeySpec ofPkcs1(byte[] key) throws InvalidKeySpecException {
+        return pkcs8(RSA_ENCRYPTION, Asn1Null.INSTANCE, key);
     }
 
     /** Converts an elliptic curve key from SEC1; throws if it is corrupt or names no curve. */
     static PKCS8EncodedKeySpec ofSec1(byte[] key) throws InvalidKeySpecException {
         try {
-            ByteBuffer parts = ByteBuffer.wrap(read(SEQUENCE, ByteBuffer.wrap(key)));
-            var _ = read(INTEGER, parts);
-            var _ = read(OCTET_STRING, parts);
-            byte[] curve = read(CURVE, parts);
-            return pkcs8(join(EC, curve), key);
-        } catch (BufferUnderflowException e) {
-            throw new InvalidKeySpecException("the private key is truncated", e);
+            Asn1Type curve = element(element(Asn1.decode(key), CURVE_INDEX), 0);
+            return pkcs8(EC_PUBLIC_KEY, curve, key);
+        } catch (IOException | RuntimeException e) { // the parser throws both at malformed input
+            throw new InvalidKeySpecException("the private key names no curve", e);
         }
     }
 
-    private static PKCS8EncodedKeySpec pkcs8(byte[] algorithm, byte[] key) {
-        byte[] version = element(INTEGER, new byte[1]);
-        return new PKCS8EncodedKeySpec(
-                element(
-                        SEQUENCE,
-                        join(version, element(SEQUENCE, algorithm), element(OCTET_STRING, key))));
+    private static Asn1Type element(Asn1Type parent, int index) {
+        return ((Asn1Constructed) parent).getValue().get(index);
     }
 
-    /** Reads the content of the next DER element. Two length bytes suffice for any key. */
-    private static byte[] read(int tag, ByteBuffer in) throws InvalidKeySpecException {
-        int found = in.get() & 0xff;
-        int length = in.get() & 0xff;
-        if (length == 0x81) {
-            length = in.get() & 0xff;
-        } else if (length == 0x82) {
-            length = in.getShort() & 0xffff;
+    private static PKCS8EncodedKeySpec pkcs8(String algorithm, Asn1Type parameters, byte[] key)
+            throws InvalidKeySpecException {
+        Asn1Sequence identifier = new Asn1Sequence();
+        identifier.addItem(new Asn1ObjectIdentifier(algorithm));
+        identifier.addItem(parameters);
+        Asn1Sequence info = new Asn1Sequence();
+        info.addItem(new Asn1Integer(0)); // the version
+        info.addItem(identifier);
+        info.addItem(new Asn1OctetString(key));
+        try {
+            return new PKCS8EncodedKeySpec(info.encode());
+        } catch (IOException e) {
+            throw new InvalidKeySpecException(e);
         }
-        if (found != tag || length > in.remaining()) {
-            throw new InvalidKeySpecException(
-                    "the private key lacks the ASN.1 element with tag " + tag);
-        }
-        byte[] content = new byte[length];
-        in.get(content);
-        return content;
-    }
-
-    private static byte[] element(int tag, byte[] content) {
-        int length = content.length;
-        byte[] start =
-                length < 0x80
-                        ? new byte[] {(byte) tag, (byte) length}
-                        : length < 0x100
-                                ? new byte[] {(byte) tag, (byte) 0x81, (byte) length}
-                                : new byte[] {
-                                    (byte) tag, (byte) 0x82, (byte) (length >> 8), (byte) length
-                                };
-        return join(start, content);
-    }
-
-    private static byte[] join(byte[]... parts) {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (byte[] part : parts) {
-            all.writeBytes(part);
-        }
-        return all.toByteArray();
     }
 }

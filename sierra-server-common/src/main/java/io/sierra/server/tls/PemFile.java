@@ -1,5 +1,7 @@
 package io.sierra.server.tls;
 
+import io.sierra.server.text.NotUtf8Exception;
+import io.sierra.server.text.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,8 +57,9 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
     }
 
+    /** Returns true if the file, which may be binary, contains a PEM block. */
     boolean isPem() {
-        return BLOCK.matcher(text()).find();
+        return BLOCK.matcher(new String(bytes, StandardCharsets.ISO_8859_1)).find();
     }
 
     /** Returns all certificates in the file; throws if there are none. */
@@ -155,12 +158,16 @@ record PemFile(String setting, Path path, byte[] bytes) {
         return new TlsFileException(setting, path, reason, cause);
     }
 
-    private List<MatchResult> blocks() {
+    private List<MatchResult> blocks() throws TlsFileException {
         return BLOCK.matcher(text()).results().toList();
     }
 
-    private String text() {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+    String text() throws TlsFileException {
+        try {
+            return TextFiles.decode("the file", bytes);
+        } catch (NotUtf8Exception e) {
+            throw problem(String.valueOf(e.getMessage()), e);
+        }
     }
 
     private byte[] decode(MatchResult block) throws TlsFileException {

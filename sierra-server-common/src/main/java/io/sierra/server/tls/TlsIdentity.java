@@ -2,7 +2,6 @@ package io.sierra.server.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -23,7 +22,12 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
         char[] password = passwordOf(files);
         PemFile certificate = PemFile.read(CERTIFICATE, files.certificate());
         if (!certificate.isPem()) {
-            return ofStore(certificate, password).checked(certificate, certificate);
+            TlsIdentity stored = ofStore(certificate, password);
+            if (files.key() != null) {
+                throw certificate.problem(
+                        "a PKCS#12 file contains its own private key: remove tls.key", null);
+            }
+            return stored.checked(certificate, certificate);
         }
         PemFile key = files.key() == null ? certificate : PemFile.read("tls.key", files.key());
         return of(certificate, key, password);
@@ -65,11 +69,7 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
             return NO_PASSWORD;
         }
         PemFile file = PemFile.read("tls.password_file", files.passwordFile());
-        return new String(file.bytes(), StandardCharsets.UTF_8)
-                .lines()
-                .findFirst()
-                .orElse("")
-                .toCharArray();
+        return file.text().lines().findFirst().orElse("").toCharArray();
     }
 
     private static TlsIdentity ofStore(PemFile file, char[] password) throws TlsFileException {
@@ -88,7 +88,7 @@ record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
         } catch (IOException | GeneralSecurityException e) {
             throw file.problem(
                     "the file is neither PEM nor a PKCS#12 file that opens with the password in"
-                            + " tls.password_file",
+                            + " tls.password_file; save a PEM file as UTF-8",
                     e);
         }
         throw file.problem("the file contains no private key", null);

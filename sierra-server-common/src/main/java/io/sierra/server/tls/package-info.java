@@ -1,6 +1,7 @@
 /**
- * TLS between server and client: loading certificates, keys and CAs. Start at {@link
- * io.sierra.server.tls.TlsContext}.
+ * TLS for connections between clients and the server: loads certificates, private keys and
+ * certificate authorities from PEM or PKCS#12 files. Start with {@link TlsContext}, the server
+ * side, which reloads changed files. {@link ClientTls} is the side of the command-line tools.
  */
 @NullMarked
 package io.sierra.server.tls;

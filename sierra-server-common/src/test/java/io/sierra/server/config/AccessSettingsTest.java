@@ -33,20 +33,15 @@ final class AccessSettingsTest {
         assertThat(host.settings().access().isProtected()).isFalse();
     }
 
-    /** Older versions gave stores random ids, and allowed remote clients without a password. */
+    /** Versions without passwords gave stores random ids. */
     @Test
-    void protectedMode_forAStoreOfAnOlderVersion_isDisabledByDefault() throws Exception {
+    void protectedMode_forAStoreOfAnOlderVersion_isEnabled() throws Exception {
         makeStore();
         Path meta = host.working.resolve("data/meta.json");
         String old = "\"store_id\" : \"8c0e4df2-4f0c-4ba4-a0a5-8a7d3dc2f6a4\"";
         String withoutChecksum = Files.readString(meta).strip();
         Files.writeString(meta, withoutChecksum.replaceAll("\"store_id\" : \"[^\"]*\"", old));
 
-        assertThat(host.settings().access().isProtected()).isFalse();
-        Path cloneId = Files.createFile(meta.resolveSibling("clone-id"));
-        assertThat(host.settings().access().isProtected()).as("a clone of that store").isTrue();
-        Files.delete(cloneId);
-        host.flags.put("access.protected_mode", "true");
         assertThat(host.settings().access().isProtected()).isTrue();
     }
 

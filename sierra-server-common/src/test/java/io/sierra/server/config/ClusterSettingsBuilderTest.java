@@ -47,7 +47,9 @@ final class ClusterSettingsBuilderTest {
                                 false,
                                 null,
                                 10_000,
-                                16 << 20));
+                                0,
+                                true,
+                                ReadMode.CURRENT));
     }
 
     @Test
@@ -63,6 +65,7 @@ final class ClusterSettingsBuilderTest {
                 network.cluster_enabled = true
                 network.mdns = true
                 """);
+        host.flags.put("node.count", "1");
         assertThat(host.settings().cluster()).isNull();
         assertThat(host.load().warnings())
                 .containsExactly(
@@ -70,6 +73,40 @@ final class ClusterSettingsBuilderTest {
                             + " network.cluster_address (applies only to clusters),"
                             + " network.cluster_enabled (node.count determines whether the server"
                             + " runs as a cluster), network.mdns (applies only to clusters)");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "network.peers, '127.0.0.1:7000,127.0.0.1:7001'",
+        "network.peers, sierradb-headless:7000",
+        "network.mdns, true"
+    })
+    void build_clusterSettingWithoutNodeCount_isRejected(String key, String value)
+            throws Exception {
+        host.flags.clear();
+        host.flags.put(key, value);
+        String problem = "a server with " + key + " needs the number of nodes in its cluster";
+        assertThat(host.failure()).contains(problem);
+
+        host.configFile = Path.of("../config/sierra.toml").toAbsolutePath();
+        assertThat(host.failure()).contains(problem);
+
+        host.environment.put("SIERRA_NODE_COUNT", "1");
+        assertThat(host.settings().cluster()).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "network = {cluster_address = 'a:7000', peers = ['a:7000']}",
+                "nodes = [{network.cluster_address = 'a:7000', cluster.keys = 'keys'}]",
+                "node = {count = 1, index = 0}"
+            })
+    void build_fileThatDescribesOneNode_runsAlone(String file) throws Exception {
+        host.flags.clear();
+        host.write("sierra.toml", file);
+
+        assertThat(host.settings().cluster()).isNull();
     }
 
     /** A configuration file written before clustering was supported. */
@@ -135,7 +172,9 @@ final class ClusterSettingsBuilderTest {
                                 false,
                                 host.working.resolve("cluster.keys"),
                                 500,
-                                1 << 20));
+                                1 << 20,
+                                true,
+                                ReadMode.CURRENT));
     }
 
     @ParameterizedTest

@@ -106,8 +106,8 @@ final class ConfigFileTest {
     void read_nonUtf8File_isRejectedWithEncodingHint(String name) throws Exception {
         for (Charset utf16 : List.of(UTF_16LE, UTF_16BE)) {
             assertThat(failureOf(name, textOf(name), utf16))
-                    .endsWith(name + " is UTF-16: save it as UTF-8");
-            assertThat(failureOf(name, "\uFEFF" + textOf(name), utf16)).contains("is UTF-16");
+                    .endsWith(name + " is not UTF-8 in line 1: save it as UTF-8");
+            assertThat(failureOf(name, "\uFEFF" + textOf(name), utf16)).contains("is not UTF-8");
         }
         assertThat(failureOf(name, "\n" + textOf(name), ISO_8859_1))
                 .endsWith(name + " is not UTF-8 in line 2: save it as UTF-8");
@@ -156,7 +156,7 @@ final class ConfigFileTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "---\n", "# dir: a\n", "sync:\n#  policy: os\nnodes:\n", "---\n...\n"})
+            strings = {"\n", "---\n", "# dir: a\n", "sync:\n#  policy: os\nnodes:\n", "---\n...\n"})
     void read_onlyCommentsAndEmptySections_yieldsDefaults(String text) throws Exception {
         Settings defaults = host.settings();
 
@@ -166,11 +166,14 @@ final class ConfigFileTest {
     }
 
     @Test
-    void read_emptyFile_warns() throws Exception {
+    void read_emptyFile_isRejected_untilItHasAComment() throws Exception {
+        Settings defaults = host.settings();
         host.write("sierra.toml", "");
 
-        assertThat(host.load().warnings())
-                .containsExactly(host.working.resolve("sierra.toml") + " is empty and is ignored");
+        assertThat(host.failure()).contains(host.working.resolve("sierra.toml") + " is empty");
+
+        host.write("sierra.toml", "# defaults\n");
+        assertThat(host.settings()).isEqualTo(defaults);
     }
 
     @Test

@@ -46,7 +46,8 @@ final class ExampleConfigTest {
         Settings defaults = host.settings();
 
         host.configFile = EXAMPLE;
-        assertThat(host.load()).isEqualTo(new SettingsLoader.Loaded(defaults, List.of()));
+        assertThat(host.settings()).isEqualTo(defaults);
+        assertThat(host.load().warnings()).isEmpty();
     }
 
     @Test

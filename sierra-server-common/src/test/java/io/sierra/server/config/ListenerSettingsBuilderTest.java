@@ -2,6 +2,7 @@ package io.sierra.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -63,15 +64,17 @@ final class ListenerSettingsBuilderTest {
         host.flags.put("tls.key", "/b.key");
         Path certificate = host.working.resolve("a.crt");
         Path key = Path.of("/b.key");
+        host.flags.put("network.client_address", CLIENTS.toString());
 
         assertThat(host.settings().network().clientAddress()).isEqualTo(CLIENTS);
         assertThat(host.settings().tls())
-                .isEqualTo(new Settings.Tls(TLS, false, certificate, key, null, null));
+                .isEqualTo(
+                        new Settings.Tls(TLS, false, new TlsFiles(certificate, key, null, null)));
 
         host.flags.put("network.client_address", "off");
         assertThat(host.settings().network().clientAddress()).isEqualTo(TLS);
         assertThat(host.settings().tls())
-                .isEqualTo(new Settings.Tls(TLS, true, certificate, key, null, null));
+                .isEqualTo(new Settings.Tls(TLS, true, new TlsFiles(certificate, key, null, null)));
     }
 
     @Test
@@ -89,5 +92,27 @@ final class ListenerSettingsBuilderTest {
                         "must differ from network.client_address; to accept only TLS, set"
                                 + " network.client_address to \"off\"",
                         "must be set to a certificate file when network.tls_address is set");
+    }
+
+    @Test
+    void defaultPlaintextAddress_isLocalWithTls_alsoWithTheExampleFile() throws Exception {
+        assertThat(host.settings().network().clientAddress()).isEqualTo(CLIENTS);
+        host.flags.put("network.tls_address", "0.0.0.0:9443");
+        host.flags.put("tls.certificate", "a.crt");
+        assertThat(host.settings().network().clientAddress()).hasToString("127.0.0.1:9090");
+
+        host.configFile = Path.of("../config/sierra.toml").toAbsolutePath();
+        assertThat(host.settings().network().clientAddress()).hasToString("127.0.0.1:9090");
+
+        host.flags.put("network.tls_address", "0.0.0.0:9090");
+        assertThat(host.failure()).contains("must differ from network.client_address");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tls.certificate", "tls.key", "tls.password_file", "tls.client_authorities"})
+    void tlsFileWithoutTlsAddress_isRejected(String key) {
+        host.flags.put(key, "file");
+
+        assertThat(host.failure()).contains(key + " = file", "requires network.tls_address");
     }
 }

@@ -2,8 +2,8 @@ package io.sierra.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.SyncPolicy;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.agent.SyncPolicy;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ final class SettingsLoaderTest {
 
     @Test
     void load_nothingSet_returnsDefaults() throws Exception {
-        SettingsLoader.Loaded loaded = host.load();
+        ServerConfig loaded = host.load();
 
         Settings settings = loaded.settings();
         assertThat(loaded.warnings()).isEmpty();
@@ -38,9 +38,7 @@ final class SettingsLoaderTest {
         assertThat(settings.network())
                 .isEqualTo(
                         new Settings.Network(
-                                new HostAndPort("0.0.0.0", 9090),
-                                Settings.DefaultProtocol.AUTO,
-                                300));
+                                new HostAndPort("0.0.0.0", 9090), DefaultRespVersion.AUTO, 300));
         assertThat(settings.sync()).isEqualTo(new Settings.Sync(SyncPolicy.ALWAYS, 5));
         assertThat(settings.threads()).isEqualTo(new Settings.Threads(3, 12, 6, 3));
     }
@@ -76,13 +74,13 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_twoConfigFiles_warnsWhichIsUsed() throws Exception {
+    void load_twoConfigFilesInOneDirectory_isRejected() throws Exception {
         host.write("sierra.json", "{}");
-        host.write("sierra.yml", "");
+        host.write("sierra.yml", "access: {password: secret}");
 
-        assertThat(host.load().warnings())
-                .containsExactly(
-                        "configuration is read from %s and not from %s"
+        assertThat(host.failure())
+                .contains(
+                        "%s and %s are both configuration files"
                                 .formatted(
                                         host.working.resolve("sierra.json"),
                                         host.working.resolve("sierra.yml")));
@@ -122,7 +120,7 @@ final class SettingsLoaderTest {
         host.configFile = Path.of("a.toml");
         Settings settings = host.settings();
         assertThat(settings.directory()).isEqualTo(host.working.resolve("data"));
-        assertThat(settings.network().defaultProtocol()).isEqualTo(Settings.DefaultProtocol.RESP3);
+        assertThat(settings.network().defaultProtocol()).isEqualTo(DefaultRespVersion.RESP3);
         assertThat(settings.network().clientAddress()).isEqualTo(new HostAndPort("::1", 0));
         for (String other : List.of("a.yaml", "a.yml", "a.json")) {
             host.configFile = Path.of(other);
@@ -231,19 +229,6 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void load_unknownEnvironmentVariable_warns() throws Exception {
-        host.environment.put("SIERRA_SYNC_POLICE", "always");
-        host.environment.put("SIERRA_JAVA_OPTS", "-Xmx1g");
-        host.environment.put("SIERRA_HEAP", "2g");
-        host.environment.put("PATH", "/bin");
-
-        assertThat(host.load().warnings())
-                .containsExactly(
-                        "environment variable SIERRA_SYNC_POLICE is not a setting;"
-                                + " did you mean SIERRA_SYNC_POLICY?");
-    }
-
-    @Test
     void load_environmentVariableWithDots_isAccepted() throws Exception {
         host.environment.put("SIERRA_NETWORK.CLIENT_ADDRESS", "127.0.0.1:1");
 
@@ -302,7 +287,7 @@ final class SettingsLoaderTest {
     @Test
     void load_unsupportedFileExtension_isRejected() throws Exception {
         host.configFile = Path.of("sierra.ini");
-        host.write("sierra.ini", "");
+        host.write("sierra.ini", "dir = data");
 
         assertThat(host.failure()).contains("sierra.ini: the name must end in .toml, .json, .yaml");
     }
@@ -338,12 +323,12 @@ final class SettingsLoaderTest {
 
     @Test
     void archiveGracePeriod_defaultsToOneMinute() throws Exception {
-        assertThat(host.config().archiveGrace())
+        assertThat(host.settings().archive().grace())
                 .hasSeconds(60)
-                .isEqualTo(ArchiveTiming.DEFAULT.grace());
+                .isEqualTo(ArchiveGracePeriod.DEFAULT.grace());
 
         host.environment.put("SIERRA_ARCHIVE_GRACE_SECONDS", "0");
-        assertThat(host.config().archiveGrace()).isZero();
+        assertThat(host.settings().archive().grace()).isZero();
 
         host.environment.put("SIERRA_ARCHIVE_GRACE_SECONDS", "-1");
         assertThat(host.failure()).contains("archive.grace_seconds");
@@ -358,6 +343,8 @@ final class SettingsLoaderTest {
         assertThat(host.settings().archive())
                 .isEqualTo(
                         new Settings.Archive(
-                                host.settings().directory().resolveSibling("data-old"), 90));
+                                host.settings().directory().resolveSibling("data-old"),
+                                90,
+                                host.settings().archive().grace()));
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.server.config;
 
-import io.sierra.server.config.internal.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,21 +33,17 @@ final class TestHost {
 
     void writeInstalledConfig(String name, String text) throws IOException {
         Path installation = home.resolve("installation");
-        environment.put(Host.INSTALLATION, installation.toString());
+        environment.put(HostEnvironment.INSTALLATION, installation.toString());
         Path directory = Files.createDirectories(installation.resolve("config"));
         Files.writeString(directory.resolve(name), text);
     }
 
-    SettingsLoader.Loaded load() throws SettingsException {
+    ServerConfig load() throws SettingsException {
         return SettingsLoader.load(host(), configFile, flags);
     }
 
-    ServerConfig config() throws SettingsException {
-        return SettingsLoader.loadConfig(host(), configFile, flags);
-    }
-
-    private Host host() {
-        return new Host(environment, working, home, "Linux", PROCESSORS);
+    private HostEnvironment host() {
+        return new HostEnvironment(environment, working, home, "Linux", PROCESSORS);
     }
 
     Settings settings() throws SettingsException {

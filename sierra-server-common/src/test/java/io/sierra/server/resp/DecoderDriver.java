@@ -13,10 +13,10 @@ final class DecoderDriver {
     private final List<Arguments> requests = new ArrayList<>();
 
     DecoderDriver(RespLimits limits) {
-        this(limits, RequestMemory.UNLIMITED);
+        this(limits, RequestMemoryBudget.UNLIMITED);
     }
 
-    DecoderDriver(RespLimits limits, RequestMemory memory) {
+    DecoderDriver(RespLimits limits, RequestMemoryBudget memory) {
         decoder = new RequestDecoder(limits, memory);
     }
 
@@ -44,6 +44,11 @@ final class DecoderDriver {
         for (int i = 0; i < text.length(); i++) {
             feed(text.substring(i, i + 1));
         }
+        return this;
+    }
+
+    DecoderDriver rejectPartialRequest() {
+        decoder.rejectPartialRequest();
         return this;
     }
 

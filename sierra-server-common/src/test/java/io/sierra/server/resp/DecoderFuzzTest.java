@@ -74,7 +74,7 @@ class DecoderFuzzTest {
             driver.feed("*1\r\n$4\r\nLAST\r\n");
 
             assertThat(driver.requests()).hasSize(before + 1);
-            assertThat(driver.requests().getLast().isNamed("LAST")).isTrue();
+            assertThat(driver.requests().getLast().is(0, "LAST")).isTrue();
         }
     }
 

@@ -2,13 +2,14 @@ package io.sierra.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.StoredEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -43,9 +44,10 @@ class EventRepliesTest {
                         /* partitionId= */ 21,
                         /* firstPartitionSequence= */ 0,
                         List.of(appendedEvent("user-123", 0)));
+        Command.Write append = new Command.Append(partitionKey(), newEvent("user-123"));
 
         expect(
-                writer -> EventReplies.appended(result, writer),
+                writer -> EventReplies.answer(append, result, EventReplies.NO_LEADER, writer),
                 "%6⏎+event_id⏎+"
                         + ID
                         + "⏎+partition_key⏎+"
@@ -68,9 +70,11 @@ class EventRepliesTest {
                         /* partitionId= */ 25,
                         /* firstPartitionSequence= */ 5,
                         List.of(appendedEvent("s1", 0), appendedEvent("OK", 4)));
+        Command.Write append =
+                new Command.AppendMany(partitionKey(), List.of(newEvent("s1"), newEvent("OK")));
 
         expect(
-                writer -> EventReplies.appendedMany(result, writer),
+                writer -> EventReplies.answer(append, result, EventReplies.NO_LEADER, writer),
                 "%5⏎+partition_key⏎+"
                         + KEY
                         + "⏎+partition_id⏎:25⏎+first_partition_sequence⏎:5⏎"
@@ -131,13 +135,21 @@ class EventRepliesTest {
     }
 
     private static void page(RespWriter writer, boolean hasMore, int count) {
-        ByteBuf body = Unpooled.buffer();
-        RespWriter bodyWriter = new RespWriter(body, writer.version());
+        EventReplies.pageHeader(hasMore, count, /* laterFields= */ 0, writer);
         for (int i = 0; i < count; i++) {
-            EventReplies.event(EVENT, bodyWriter);
+            EventReplies.event(EVENT, writer);
         }
-        EventReplies.page(hasMore, count, body, writer);
-        assertThat(body.isReadable()).isFalse();
+    }
+
+    private static NewEvent newEvent(String stream) {
+        return new NewEvent(
+                StreamId.of(stream),
+                utf8("E"),
+                /* id= */ null,
+                ExpectedVersion.any(),
+                NewEvent.NOW,
+                utf8(""),
+                utf8(""));
     }
 
     private static String event3() {

@@ -201,7 +201,7 @@ class RequestDecoderTest {
 
         assertThat(driver.requests().getFirst().refusal())
                 .isEqualTo("INVALIDARG invalid type for command name");
-        assertThat(driver.requests().getLast().isNamed("PING")).isTrue();
+        assertThat(driver.requests().getLast().is(0, "PING")).isTrue();
     }
 
     @Test
@@ -298,6 +298,43 @@ class RequestDecoderTest {
     }
 
     @Test
+    void decode_longInlineCommandWithoutMemory_isRejectedAndNotBuffered() throws ProtocolException {
+        DecoderDriver driver =
+                new DecoderDriver(RespLimits.DEFAULT, memory(/* left= */ -1, new ArrayList<>()));
+        String command = "ECHO " + "x".repeat(20_000);
+
+        assertThat(driver.feed(command).unreadBytes()).isZero();
+        driver.feed("x\r\n" + command + "\r\nPING\r\n");
+
+        assertThat(driver.words()).containsExactly(List.of(), List.of(), List.of("PING"));
+        assertThat(driver.requests().subList(0, 2))
+                .allSatisfy(request -> assertThat(request.refusal()).startsWith("MAILBOXFULL"));
+    }
+
+    @Test
+    void rejectPartialRequest_atAnyPosition_keepsTheNextRequest() throws ProtocolException {
+        String value = "$20000\r\n" + "x".repeat(20_000) + "\r\n";
+        for (String request :
+                List.of("*3\r\n" + value + value + "$1\r\ny\r\n", "x".repeat(20_000) + "\r\n")) {
+            for (int cut = request.length() - 15; cut < request.length(); cut++) {
+                DecoderDriver driver = DecoderDriver.of(request.substring(0, cut));
+
+                driver.rejectPartialRequest().feed(request.substring(cut) + "PING\r\n");
+
+                assertThat(driver.requests().getFirst().refusal()).startsWith("MAILBOXFULL");
+                assertThat(driver.words()).containsExactly(List.of(), List.of("PING"));
+            }
+        }
+    }
+
+    @Test
+    void rejectPartialRequest_keepsAShortRequest() throws ProtocolException {
+        DecoderDriver driver = DecoderDriver.of("*1\r\n$5\r\nMUL").rejectPartialRequest();
+
+        assertThat(driver.feed("TI\r\n").words()).containsExactly(List.of("MULTI"));
+    }
+
+    @Test
     void decode_smallRequests_reserveNoMemory() throws ProtocolException {
         List<Long> taken = new ArrayList<>();
         DecoderDriver driver = new DecoderDriver(RespLimits.DEFAULT, memory(/* left= */ 0, taken));
@@ -319,10 +356,10 @@ class RequestDecoderTest {
     }
 
     /** Returns a budget of {@code left} bytes that records its reservations in {@code taken}. */
-    private static RequestMemory memory(long left, List<Long> taken) {
-        return new RequestMemory() {
+    private static RequestMemoryBudget memory(long left, List<Long> taken) {
+        return new RequestMemoryBudget() {
             @Override
-            public boolean tryTake(long lengthBytes) {
+            public boolean tryTake(long lengthBytes, long requestBytes) {
                 boolean fits =
                         taken.stream().mapToLong(Long::longValue).sum() + lengthBytes <= left;
                 if (fits) {

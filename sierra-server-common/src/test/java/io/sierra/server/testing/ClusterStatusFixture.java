@@ -1,9 +1,9 @@
 package io.sierra.server.testing;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.cluster.ClusterStatus.Member;
-import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
+import io.sierra.cluster.status.ClusterStatus.Member;
+import io.sierra.cluster.status.ClusterStatus.Partition;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -49,7 +49,7 @@ public final class ClusterStatusFixture {
     /** Target cluster size, as known by each node. */
     public List<Integer> wantedNodes = List.of(NODES, NODES, NODES);
 
-    public List<Integer> protocols = List.of(2, 2, 2);
+    public List<Integer> protocols = List.of(13, 13, 13);
 
     /** Offset of each node's clock from the reporting node's clock, in milliseconds. */
     public List<Long> clocksAhead = List.of(0L, 2L, -1L);

@@ -1,28 +1,33 @@
 package io.sierra.server.testing;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.NodeStatus;
-import io.sierra.cluster.ScrubStatus;
-import io.sierra.cluster.internal.Availability;
-import io.sierra.cluster.internal.CloneProgress;
-import io.sierra.cluster.subscription.Connectivity;
-import io.sierra.cluster.subscription.Subscriptions;
+import io.sierra.cluster.consistency.ReadBarriers;
+import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.routing.ReadIndexCallback;
+import io.sierra.cluster.scrub.ScrubStatus;
+import io.sierra.cluster.status.CloneProgress;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.NodeAvailability;
+import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.ReplicaCopyProgress;
+import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.resources.ReplicaCopyProgress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.ObjIntConsumer;
@@ -41,12 +46,14 @@ public final class FakeNode implements Node {
     public final ThreadGate readGate = new ThreadGate();
 
     private final BackPressureCounts backPressure = new BackPressureCounts();
+    private final ReadBarriers barriers =
+            new FakeReadBarriers((receiver, id) -> readIndex(id, receiver));
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
     private final List<BlockingQueue<AppendRequest>> mailboxes;
     private final List<Thread> bucketThreads;
     private final FakeReader reader;
-    private final Subscriptions subscriptions;
+    private final SubscriptionManager subscriptions;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
     private volatile ReplicaCopyProgress.Reading copyReading = ReplicaCopyProgress.Reading.IDLE;
     private volatile @Nullable CloneProgress cloneProgress;
@@ -61,7 +68,42 @@ public final class FakeNode implements Node {
     private volatile int guaranteedReplicas = 1;
 
     /** Simulates the leaders' read index replies; null if local reads are always current. */
-    private volatile @Nullable ObjIntConsumer<LatestEnd> leaders;
+    private volatile @Nullable ObjIntConsumer<ReadIndexCallback> leaders;
+
+    /** Whether the node has heard no majority for too long; needs {@link #follow}. */
+    public volatile boolean isCutOff;
+
+    /** Set before a server starts, to make it confirm its users as a cluster node does. */
+    public volatile @Nullable UserListTracker userList;
+
+    /** Set before a server starts, to let it keep small files. */
+    public volatile @Nullable Device directory;
+
+    /** Incomplete for a node that has just started; needs {@link #follow}. */
+    public volatile CompletableFuture<Void> firstContact = CompletableFuture.completedFuture(null);
+
+    private final LeaderConnectivity connectivity =
+            new LeaderConnectivity() {
+                @Override
+                public int firstUnheard(int[] partitionIds) {
+                    return COMPLETE;
+                }
+
+                @Override
+                public boolean isCutOff() {
+                    return isCutOff;
+                }
+
+                @Override
+                public CompletableFuture<Void> firstContact() {
+                    return firstContact;
+                }
+
+                @Override
+                public Duration patience() {
+                    return ALONE.patience();
+                }
+            };
 
     /** Creates a node with 32 partitions in 4 buckets. */
     public FakeNode() {
@@ -76,8 +118,13 @@ public final class FakeNode implements Node {
                         .toList();
         this.reader = new FakeReader(partitioning, partitions, readGate);
         this.subscriptions =
-                new Subscriptions(
-                        partitioning, reader, this::failureOf, () -> Connectivity.ALONE, 2);
+                new SubscriptionManager(
+                        partitioning,
+                        reader,
+                        this::failureOf,
+                        () -> connectivity,
+                        this::readBarrier,
+                        2);
         this.mailboxes = new ArrayList<>();
         for (int bucket = 0; bucket < partitioning.bucketCount(); bucket++) {
             mailboxes.add(new LinkedBlockingQueue<>());
@@ -120,8 +167,13 @@ public final class FakeNode implements Node {
     }
 
     /** Makes the node act as a follower, which gets read indexes from {@code newLeaders}. */
-    public void follow(ObjIntConsumer<LatestEnd> newLeaders) {
+    public void follow(ObjIntConsumer<ReadIndexCallback> newLeaders) {
         leaders = newLeaders;
+    }
+
+    @Override
+    public @Nullable UserListTracker userList() {
+        return userList;
     }
 
     @Override
@@ -130,13 +182,18 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public void readIndex(int partitionId, LatestEnd receiver) {
-        ObjIntConsumer<LatestEnd> asked = leaders;
+    public void readIndex(int partitionId, ReadIndexCallback receiver) {
+        ObjIntConsumer<ReadIndexCallback> asked = leaders;
         if (asked == null) {
             Node.super.readIndex(partitionId, receiver);
         } else {
             asked.accept(receiver, partitionId);
         }
+    }
+
+    @Override
+    public @Nullable ReadBarriers readBarriers() {
+        return leaders == null ? null : barriers;
     }
 
     @Override
@@ -161,6 +218,11 @@ public final class FakeNode implements Node {
     @Override
     public int guaranteedReplicas() {
         return guaranteedReplicas;
+    }
+
+    @Override
+    public @Nullable Device directory() {
+        return directory;
     }
 
     public void failDisk() {
@@ -211,7 +273,7 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public Subscriptions subscriptions() {
+    public SubscriptionManager subscriptions() {
         return subscriptions;
     }
 
@@ -239,7 +301,7 @@ public final class FakeNode implements Node {
                 partitions.stream().map(FakePartition::watermark).toList(),
                 new NodeStatus.Mappings(3, 100, 4096, 0),
                 new NodeStatus.IndexRebuild("off", 0, 0, 0),
-                new NodeStatus.Indexes(0, 0, 0, ""));
+                new NodeStatus.Indexes(0, 0, 0, "", /* areMergesLate= */ false));
     }
 
     @Override
@@ -248,8 +310,8 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public Availability availability() {
-        return new Availability() {
+    public NodeAvailability availability() {
+        return new NodeAvailability() {
             @Override
             public String hang() {
                 return hang;

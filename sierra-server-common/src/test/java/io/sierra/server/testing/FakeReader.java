@@ -5,13 +5,13 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.internal.RecordStreams;
+import io.sierra.server.state.InternalStateStreams;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.read.StubReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The reader of a {@link FakeNode}. Tests can block its reads or make them fail. */
-final class FakeReader implements EventReader {
+final class FakeReader implements StubReader {
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
     private final ThreadGate gate;
@@ -94,11 +94,11 @@ final class FakeReader implements EventReader {
 
     /** Supports only the listing of consumer group logs, which is always empty. */
     @Override
-    public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
+    public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
             throws IOException {
-        return RecordStreams.hasPrefix(range.prefix(), range.prefix().length)
-                ? StreamPage.EMPTY
-                : EventReader.super.listStreams(range, count, watermarks);
+        return InternalStateStreams.hasPrefix(range.prefix(), range.prefix().length)
+                ? StreamListPage.EMPTY
+                : StubReader.super.listStreams(range, count, watermarks);
     }
 
     /** Counts events, ignoring the requested grouping. */

@@ -1,6 +1,6 @@
 package io.sierra.server.testing;
 
-import io.sierra.server.internal.ConsumerClock;
+import io.sierra.server.state.ConsumerClock;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,7 @@
 package io.sierra.server.tls;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -12,6 +13,8 @@ import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the private key formats that common tools write. */
 final class PemFileTest {
@@ -64,6 +67,24 @@ final class PemFileTest {
                             "tls.key = größe.key: the private key is corrupt or has an unsupported"
                                     + " type");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RSA, 2048", "EC, 256", "Ed25519, 255"})
+    void key_inPkcs8_isRead(String algorithm, int bits) throws Exception {
+        PrivateKey key = newKey(algorithm, bits);
+
+        assertThat(read(TestTlsIdentity.pem("PRIVATE KEY", key.getEncoded()))).isEqualTo(key);
+    }
+
+    @Test
+    void key_inUtf16_isRejectedWithEncodingHint() throws Exception {
+        String text = TestTlsIdentity.pem("PRIVATE KEY", newKey("EC", 256).getEncoded());
+        PemFile file = new PemFile("tls.key", Path.of("a.key"), text.getBytes(UTF_16LE));
+
+        assertThatExceptionOfType(TlsFileException.class)
+                .isThrownBy(() -> file.key(new char[0]))
+                .withMessage("tls.key = a.key: the file is not UTF-8 in line 1: save it as UTF-8");
     }
 
     @Test

@@ -124,8 +124,12 @@ final class TlsContextTest {
         assertRejected(
                 new TlsFiles(text, server.key(), null, null),
                 "tls.certificate = %s: the file is neither PEM nor a PKCS#12 file that opens with"
-                        + " the password in tls.password_file",
+                        + " the password in tls.password_file; save a PEM file as UTF-8",
                 text);
+        assertRejected(
+                new TlsFiles(server.store(), server.key(), password, null),
+                "tls.certificate = %s: a PKCS#12 file contains its own private key: remove tls.key",
+                server.store());
         assertRejected(
                 new TlsFiles(server.key(), null, null, null),
                 "tls.certificate = %s: the file contains no certificate",

@@ -4,8 +4,9 @@ import io.sierra.storage.concurrent.Published;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable reference to the {@link User} that connections are logged in as. A change of
- * permissions takes effect immediately on all of these connections. Thread-safe.
+ * A mutable reference to the current version of an ACL {@link User}, shared by all connections that
+ * are logged in as that user. A change of permissions therefore takes effect on them immediately.
+ * Thread-safe.
  */
 public final class Account {
     private final String name;

@@ -1,7 +1,6 @@
 package io.sierra.server.access;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,10 +16,10 @@ import java.util.stream.Stream;
 final class AclFileFormat {
     private static final Pattern SPACES = Pattern.compile("[ \t]+");
 
-    private final CommandCatalog catalog;
+    private final AclCommandCatalog catalog;
     private final AclRuleParser rules;
 
-    AclFileFormat(CommandCatalog catalog) {
+    AclFileFormat(AclCommandCatalog catalog) {
         this.catalog = catalog;
         this.rules = new AclRuleParser(catalog);
     }
@@ -33,33 +32,30 @@ final class AclFileFormat {
     }
 
     /**
-     * Parses a file into users by name. The result always contains the default user.
+     * Parses a file into users by name.
      *
-     * @throws RuleException if a line is invalid; the message gives the line number
+     * @throws AclRuleException if a line is invalid; the message gives the line number
      */
-    Map<String, User> parse(String text) throws RuleException {
-        Map<String, User> users = defaultUsers();
-        List<String> seen = new ArrayList<>();
+    Map<String, User> parse(String text) throws AclRuleException {
+        Map<String, User> users = new LinkedHashMap<>();
         int number = 0;
         for (String line : text.lines().map(String::strip).toList()) {
             number++;
             if (!line.isEmpty() && !line.startsWith("#")) {
                 User user = parseLine(line, number);
-                if (seen.contains(user.name())) {
+                if (users.put(user.name(), user) != null) {
                     throw invalidLine(number, "user " + user.name() + " is defined twice");
                 }
-                seen.add(user.name());
-                users.put(user.name(), user);
             }
         }
         return users;
     }
 
-    User parseLine(String line) throws RuleException {
+    User parseLine(String line) throws AclRuleException {
         return parseLine(line, 1);
     }
 
-    private User parseLine(String line, int number) throws RuleException {
+    private User parseLine(String line, int number) throws AclRuleException {
         List<String> words = SPACES.splitAsStream(line).toList();
         if (words.size() < 2 || !words.getFirst().equals("user")) {
             throw invalidLine(number, "the line must begin with 'user <name>'");
@@ -71,13 +67,13 @@ final class AclFileFormat {
                             .skip(2)
                             .map(word -> word.getBytes(StandardCharsets.UTF_8))
                             .toList());
-        } catch (RuleException e) {
+        } catch (AclRuleException e) {
             throw invalidLine(number, String.valueOf(e.getMessage()));
         }
     }
 
-    private static RuleException invalidLine(int number, String problem) {
-        return new RuleException("line " + number + ": " + problem);
+    private static AclRuleException invalidLine(int number, String problem) {
+        return new AclRuleException("line " + number + ": " + problem);
     }
 
     /** Formats users as an ACL file that begins with the given comment lines. */

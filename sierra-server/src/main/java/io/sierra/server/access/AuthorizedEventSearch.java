@@ -6,11 +6,11 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.TextSearch;
 
 /**
- * Searches the visible events in one page of a partition for a text. Hidden events are never
- * searched, because the page's end or the search time would reveal their contents.
+ * Searches one page of a partition for a text, but only in the events that a user may read.
+ * Searching the other events would reveal their contents through the page's end or the search time.
  */
 final class AuthorizedEventSearch implements EventVisitor {
-    private final StreamNameBuffer name = new StreamNameBuffer();
+    private final EventVisibilityChecker name = new EventVisibilityChecker();
     private final User user;
     private final TextSearch search;
     private final EventVisitor visitor;

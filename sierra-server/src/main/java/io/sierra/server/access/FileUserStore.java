@@ -1,75 +1,138 @@
 package io.sierra.server.access;
 
-import io.sierra.storage.WrongSettingException;
+import io.sierra.server.text.TextFiles;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.meta.WrongSettingException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
-/** Keeps users in an ACL file. As in Redis, changes stay in memory until {@code ACL SAVE}. */
+/**
+ * Keeps users in an ACL file. As in Redis, changes stay in memory until {@code ACL SAVE}. If the
+ * file does not define the default user, the stored default user applies.
+ */
 final class FileUserStore implements UserStore {
     private final Path file;
+    private final UserStream stream;
     private final AclFileFormat lines;
     private final AclRuleParser rules;
-    private final Accounts accounts;
+    private final AccountRegistry accounts;
+
+    /** The users of the file, with the changes since it was read. Replaced, never modified. */
+    @Published private volatile Map<String, User> defined;
 
     /** Loads the users from {@code file}; throws if the file cannot be read or parsed. */
-    FileUserStore(Path file, CommandCatalog catalog, Accounts accounts) throws IOException {
+    FileUserStore(Path file, UserStream stream, AclCommandCatalog catalog, AccountRegistry accounts)
+            throws IOException {
         this.file = file;
+        this.stream = stream;
         this.lines = new AclFileFormat(catalog);
         this.rules = new AclRuleParser(catalog);
         this.accounts = accounts;
         try {
-            load();
+            defined = read();
         } catch (NoSuchFileException e) {
             throw new WrongSettingException("cannot read the users file: no such file: " + file, e);
-        } catch (IOException | RuleException e) {
+        } catch (IOException | AclRuleException e) {
             throw new WrongSettingException("cannot read the users file: " + e.getMessage(), e);
         }
+        publish();
         TrimPermissionWarning.log(accounts.all());
     }
 
+    /** Without the file, even a default user that is merely restricted would gain permissions. */
     @Override
-    public synchronized void change(String name, List<byte[]> changes) throws RuleException {
-        Map<String, User> users = users();
-        User changed = rules.apply(users.getOrDefault(name, User.blank(name)), changes);
-        users.put(name, accounts.memory().admit(users.get(name), changed));
-        accounts.replace(users);
+    public boolean requiresLogin() {
+        User user = defined.get(User.DEFAULT);
+        return user != null && !(user.isOpen() && user.isUnlimited());
     }
 
     @Override
-    public synchronized boolean delete(String name) {
-        Map<String, User> users = users();
-        boolean existed = users.remove(name) != null;
-        accounts.replace(users);
-        return existed;
+    public boolean needsStream() {
+        return !defined.containsKey(User.DEFAULT);
+    }
+
+    @Override
+    public boolean isDefaultLocked() {
+        return needsStream() && stream.list().isDefaultLocked();
+    }
+
+    @Override
+    public synchronized void publish() {
+        accounts.replace(users());
     }
 
     private Map<String, User> users() {
         Map<String, User> users = new LinkedHashMap<>();
-        accounts.all().forEach(account -> users.put(account.name(), account.user()));
+        users.put(User.DEFAULT, stream.list().effectiveDefault());
+        users.putAll(defined);
         return users;
     }
 
     @Override
-    public synchronized void save() throws IOException {
-        PrivateFileWriter.write(file, AclFileFormat.format(users().values()));
-    }
-
-    @Override
-    public synchronized void load() throws RuleException, IOException {
-        String text = Files.readString(file, StandardCharsets.UTF_8);
-        try {
-            accounts.replace(lines.parse(text));
-        } catch (RuleException e) {
-            throw new RuleException(file + ": " + e.getMessage());
+    public void change(String name, List<byte[]> changes) throws AclRuleException {
+        apply(name, changes);
+        // Not under the lock, which the stream takes to publish.
+        if (name.equals(User.DEFAULT) && requiresLogin()) {
+            stream.requireLogin();
+        } else if (AclRuleParser.waivesLogin(name, changes)) {
+            stream.waiveLogin();
         }
     }
 
+    private synchronized void apply(String name, List<byte[]> changes) throws AclRuleException {
+        User old =
+                name.equals(User.DEFAULT) && isDefaultLocked()
+                        ? stream.list()
+                                .storedDefault()
+                                .withPasswords(/* noneNeeded= */ false, List.of())
+                        : users().get(name);
+        User changed = rules.apply(old == null ? User.blank(name) : old, changes);
+        Map<String, User> users = new LinkedHashMap<>(defined);
+        users.put(name, accounts.memory().admit(old, changed));
+        define(users);
+    }
+
     @Override
-    public void close() {}
+    public synchronized boolean delete(String name) {
+        Map<String, User> users = new LinkedHashMap<>(defined);
+        boolean existed = users.remove(name) != null;
+        define(users);
+        return existed;
+    }
+
+    private synchronized void define(Map<String, User> users) {
+        defined = users;
+        publish();
+    }
+
+    @Override
+    public synchronized void save() throws IOException {
+        OwnerOnlyFileWriter.write(file, AclFileFormat.format(new TreeMap<>(users()).values()));
+    }
+
+    @Override
+    public void load() throws AclRuleException, IOException {
+        Map<String, User> users = read();
+        if (!users.containsKey(User.DEFAULT) && !stream.isLoaded()) {
+            throw new AclRuleException(NOT_LOADED);
+        }
+        define(users);
+        if (requiresLogin()) {
+            stream.requireLogin();
+        }
+    }
+
+    private Map<String, User> read() throws AclRuleException, IOException {
+        String text = TextFiles.read(file);
+        try {
+            return lines.parse(text);
+        } catch (AclRuleException e) {
+            throw new AclRuleException(file + ": " + e.getMessage());
+        }
+    }
 }

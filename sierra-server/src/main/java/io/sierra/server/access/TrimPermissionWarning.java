@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns at startup about users who may not erase events but may trim them. A user defined as {@code
+ * Warns at startup about ACL users who may not erase the contents of events, but may trim streams,
+ * which permanently removes their oldest events. This may be unintended: a user defined as {@code
  * +@all -eerase} gained {@code ETRIM} and {@code XTRIM} when these commands were introduced.
  */
 final class TrimPermissionWarning {

@@ -1,7 +1,7 @@
 package io.sierra.server.access;
 
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,9 +25,9 @@ public record User(
         boolean isOn,
         boolean needsNoPassword,
         List<PasswordHash> passwords,
-        CommandRights commands,
-        List<NamePattern> streams,
-        List<NamePattern> channels) {
+        CommandPermissions commands,
+        List<AclNamePattern> streams,
+        List<AclNamePattern> channels) {
     /** Name of the user that a connection has before it logs in. */
     public static final String DEFAULT = "default";
 
@@ -47,21 +47,21 @@ public record User(
                 /* isOn= */ false,
                 /* needsNoPassword= */ false,
                 List.of(),
-                CommandRights.NONE,
+                CommandPermissions.NONE,
                 List.of(),
-                List.of(NamePattern.ALL));
+                List.of(AclNamePattern.ALL));
     }
 
     /** Returns the initial default user, who needs no password and has all permissions. */
-    static User initialDefault(CommandCatalog catalog) {
+    static User initialDefault(AclCommandCatalog catalog) {
         return new User(
                 DEFAULT,
                 /* isOn= */ true,
                 /* needsNoPassword= */ true,
                 List.of(),
-                CommandRights.all(catalog),
-                List.of(NamePattern.ALL),
-                List.of(NamePattern.ALL));
+                CommandPermissions.all(catalog),
+                List.of(AclNamePattern.ALL),
+                List.of(AclNamePattern.ALL));
     }
 
     /** Returns this user with only the given password, whose weak hash is never stored. */
@@ -73,15 +73,15 @@ public record User(
         return new User(name, isOn, noneNeeded, newPasswords, commands, streams, channels);
     }
 
-    User with(CommandRights newCommands) {
+    User with(CommandPermissions newCommands) {
         return new User(name, isOn, needsNoPassword, passwords, newCommands, streams, channels);
     }
 
-    User withStreams(List<NamePattern> newStreams) {
+    User withStreams(List<AclNamePattern> newStreams) {
         return new User(name, isOn, needsNoPassword, passwords, commands, newStreams, channels);
     }
 
-    User withChannels(List<NamePattern> newChannels) {
+    User withChannels(List<AclNamePattern> newChannels) {
         return new User(name, isOn, needsNoPassword, passwords, commands, streams, newChannels);
     }
 
@@ -103,8 +103,16 @@ public record User(
                 .equals(other.ruleText(/* withPasswords= */ false));
     }
 
-    private static boolean isEverything(List<NamePattern> patterns) {
-        return patterns.stream().anyMatch(NamePattern::isEverything);
+    /** Returns true if every password that logs in as {@code earlier} also logs in as this user. */
+    public boolean acceptsLoginsOf(User earlier) {
+        return isOpen()
+                || (isOn
+                        && !earlier.needsNoPassword
+                        && passwordTexts().containsAll(earlier.passwordTexts()));
+    }
+
+    private static boolean isEverything(List<AclNamePattern> patterns) {
+        return patterns.stream().anyMatch(AclNamePattern::isEverything);
     }
 
     /** Returns true if the user may run a lower-case command, such as {@code client|list}. */
@@ -128,7 +136,8 @@ public record User(
                         && streams.stream()
                                 .anyMatch(p ->
                                         p.isForReading()
-                                                && p.text().equals(OwnStreams.USERS.toString())));
+                                                && p.text()
+                                                        .equals(SystemStreams.USERS.toString())));
     }
 
     public boolean sees(StreamId stream) {
@@ -146,7 +155,7 @@ public record User(
      */
     List<byte[]> prefixesWithin(byte[] prefix) {
         TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
-        for (NamePattern pattern : streams) {
+        for (AclNamePattern pattern : streams) {
             byte[] start = pattern.names().literalStart();
             int common = Math.min(start.length, prefix.length);
             if (pattern.isForReading() && Arrays.equals(start, 0, common, prefix, 0, common)) {
@@ -170,7 +179,7 @@ public record User(
     /** Returns true if one of the user's read patterns matches only names with this prefix. */
     public boolean hasReadPatternWithin(byte[] prefix) {
         return streams.stream()
-                .filter(NamePattern::isForReading)
+                .filter(AclNamePattern::isForReading)
                 .map(pattern -> pattern.names().literalStart())
                 .anyMatch(start ->
                         start.length >= prefix.length
@@ -190,10 +199,10 @@ public record User(
 
     private boolean hasPattern(byte[] streamId, int length, boolean forWriting) {
         for (int i = 0; i < streams.size(); i++) {
-            NamePattern pattern = streams.get(i);
+            AclNamePattern pattern = streams.get(i);
             if ((forWriting ? pattern.isForWriting() : pattern.isForReading())
                     && pattern.names().matches(streamId, length)) {
-                return !StreamUserStore.isStream(streamId, length)
+                return !UserStream.hasId(streamId, length)
                         || (forWriting ? commands.allows(ADMIN_COMMAND) : readsUsers());
             }
         }
@@ -212,7 +221,7 @@ public record User(
 
     /** Returns the stream permissions as space-separated ACL rules. */
     public String streamText() {
-        return streams.stream().map(NamePattern::streamRule).collect(Collectors.joining(" "));
+        return streams.stream().map(AclNamePattern::streamRule).collect(Collectors.joining(" "));
     }
 
     /** Returns the channel permissions as space-separated ACL rules. */

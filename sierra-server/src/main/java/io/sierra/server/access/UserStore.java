@@ -3,24 +3,38 @@ package io.sierra.server.access;
 import java.io.IOException;
 import java.util.List;
 
-/** Persistent storage for users. Every method may block on the disk or on other nodes. */
-interface UserStore extends AutoCloseable {
+/** Persistent storage for users. A change may block on the disk or on other nodes. */
+interface UserStore {
+    String NOT_LOADED = "This node has not loaded the user accounts yet, try again";
+
+    /** Returns true if this node's settings require a login, which the store must remember. */
+    boolean requiresLogin();
+
+    /** Returns true if the users are unknown until the {@link UserStream} is loaded. */
+    boolean needsStream();
+
+    /**
+     * Returns true if the store requires a login, but nothing gives the default user a password.
+     */
+    boolean isDefaultLocked();
+
+    /** Updates the accounts after a change of the {@link UserStream}. */
+    void publish();
+
     /**
      * Applies ACL rules to a user, and creates the user if necessary.
      *
-     * @throws RuleException if a rule is invalid or the storage is unavailable; nothing has changed
+     * @throws AclRuleException if a rule is invalid or the storage is unavailable; nothing has
+     *     changed
      */
-    void change(String name, List<byte[]> rules) throws RuleException;
+    void change(String name, List<byte[]> rules) throws AclRuleException;
 
     /** Deletes a user, or throws without a change; returns true if the user existed. */
-    boolean delete(String name) throws RuleException;
+    boolean delete(String name) throws AclRuleException;
 
     /** Writes the ACL file. */
-    void save() throws RuleException, IOException;
+    void save() throws AclRuleException, IOException;
 
     /** Reloads the ACL file. If the file is invalid, the users stay unchanged. */
-    void load() throws RuleException, IOException;
-
-    @Override
-    void close();
+    void load() throws AclRuleException, IOException;
 }

@@ -1,8 +1,8 @@
 /**
- * Authentication and authorization with Redis-style ACLs. Start at {@link
- * io.sierra.server.access.Access}. A {@link io.sierra.server.access.User} is an immutable set of
- * credentials and permissions, and an {@link io.sierra.server.access.Account} is a connection's
- * reference to the current version of a user. Users are kept in an ACL file or in the store.
+ * Authentication and authorization with Redis-style ACLs, which grant users access to commands,
+ * streams and channels. A user can neither name nor discover a stream without permission. Users are
+ * kept in an ACL file, or in the system stream {@code $users}, which all nodes share. Start with
+ * {@link AccessControl}, then {@link User}.
  */
 @NullMarked
 package io.sierra.server.access;

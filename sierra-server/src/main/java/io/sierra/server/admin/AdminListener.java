@@ -11,10 +11,9 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.EventExecutorGroup;
 import io.sierra.cluster.Node;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.server.connection.FrontEndStatus;
-import io.sierra.server.connection.IoModel;
-import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.connection.ClientListenerStatus;
+import io.sierra.server.connection.NettyTransport;
+import io.sierra.server.streamgroups.GroupStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -29,7 +28,7 @@ import java.util.function.Supplier;
  */
 public final class AdminListener implements AutoCloseable {
     /** Limited because admin connections compete with clients for file descriptors. */
-    @Internal public static final int MAX_CONNECTIONS = 32;
+    public static final int MAX_CONNECTIONS = 32;
 
     private final EventLoopGroup thread;
     private final EventExecutor scraper;
@@ -41,7 +40,7 @@ public final class AdminListener implements AutoCloseable {
             throws IOException {
         this.scraper = scraper;
         this.connections = connections;
-        IoModel ioModel = IoModel.best();
+        NettyTransport ioModel = NettyTransport.best();
         thread =
                 new MultiThreadIoEventLoopGroup(
                         1, new DefaultThreadFactory("sierra-admin", true), ioModel.handlers());
@@ -67,6 +66,8 @@ public final class AdminListener implements AutoCloseable {
      * @param names the host names, besides {@code localhost}, under which browsers may open the
      *     console
      * @param frontEnd supplies the current status of the client listener
+     * @param workers supplies the status of the XREADGROUP consumer groups; must not block on other
+     *     nodes
      * @param entrance adopts the console's connections as client connections
      * @throws IOException if the address cannot be bound
      */
@@ -74,29 +75,13 @@ public final class AdminListener implements AutoCloseable {
             InetSocketAddress address,
             Set<String> names,
             Node node,
-            Supplier<FrontEndStatus> frontEnd,
-            ClientEntrance entrance)
-            throws IOException {
-        return start(address, names, node, frontEnd, List::of, entrance);
-    }
-
-    /**
-     * Starts listening, with additional metrics for the XREADGROUP consumer groups.
-     *
-     * @param workers supplies the status of those groups; must not block on other nodes
-     * @throws IOException if the address cannot be bound
-     */
-    public static AdminListener start(
-            InetSocketAddress address,
-            Set<String> names,
-            Node node,
-            Supplier<FrontEndStatus> frontEnd,
+            Supplier<ClientListenerStatus> frontEnd,
             Supplier<List<GroupStatus>> workers,
-            ClientEntrance entrance)
+            ConsoleConnectionHandoff entrance)
             throws IOException {
         ConsoleOriginPolicy originPolicy = new ConsoleOriginPolicy(names);
         MetricsEndpoint metrics = new MetricsEndpoint(node, frontEnd, workers);
-        BrowserTabKeyStore keys = new BrowserTabKeyStore(System::nanoTime);
+        ConsoleLoginKeyStore keys = new ConsoleLoginKeyStore(System::nanoTime);
         EventExecutor scraper =
                 new DefaultEventExecutor(new DefaultThreadFactory("sierra-metrics", true));
         AdminListener listener =

@@ -3,7 +3,10 @@ package io.sierra.server.admin;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 
-/** An admin port response. {@code contentPolicy} is its Content-Security-Policy header. */
+/**
+ * An HTTP response of the admin port, which serves health checks, metrics and the web console.
+ * {@code contentPolicy} is its Content-Security-Policy header.
+ */
 record AdminResponse(
         HttpResponseStatus status, String contentType, byte[] body, String contentPolicy) {
     private static final String DENY_ALL_POLICY = "default-src 'none'; frame-ancestors 'none'";

@@ -14,13 +14,13 @@ final class AdminRouter {
     private final Node node;
     private final MetricsEndpoint metrics;
     private final ConsoleOriginPolicy originPolicy;
-    private final BrowserTabKeyStore keys;
+    private final ConsoleLoginKeyStore keys;
 
     AdminRouter(
             Node node,
             MetricsEndpoint metrics,
             ConsoleOriginPolicy originPolicy,
-            BrowserTabKeyStore keys) {
+            ConsoleLoginKeyStore keys) {
         this.node = node;
         this.metrics = metrics;
         this.originPolicy = originPolicy;
@@ -34,7 +34,7 @@ final class AdminRouter {
             case "/health/live" -> probe("live", node.availability().hang());
             case "/health/ready" -> probe("ready", ReadinessStatus.of(node).reason());
             case METRICS_PATH -> metrics.page(accept);
-            case BrowserTabKeyStore.PATH -> key(headers);
+            case ConsoleLoginKeyStore.PATH -> key(headers);
             case "/" -> accept.contains(HttpHeaderValues.TEXT_HTML) ? console(headers) : notFound();
             default -> {
                 AdminResponse file = ConsoleFiles.at(path);
@@ -61,7 +61,7 @@ final class AdminRouter {
         if (refusal != null) {
             return AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
         }
-        byte[] key = keys.find(headers.get(BrowserTabKeyStore.HEADER, ""));
+        byte[] key = keys.find(headers.get(ConsoleLoginKeyStore.HEADER, ""));
         return key == null
                 ? AdminResponse.text(HttpResponseStatus.NOT_FOUND, "the saved login has expired")
                 : new AdminResponse(HttpResponseStatus.OK, "application/octet-stream", key);

@@ -1,14 +1,14 @@
 package io.sierra.server.admin;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.cluster.ClusterStatus.Member;
-import io.sierra.cluster.ClusterStatus.Partition;
-import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.membership.QuorumState;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
+import io.sierra.cluster.status.ClusterStatus.Member;
+import io.sierra.cluster.status.ClusterStatus.Partition;
 import io.sierra.server.info.ClusterHealth;
-import io.sierra.server.info.internal.ClusterNodes;
-import io.sierra.server.info.internal.CopyStatus;
-import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.ClusterNodes;
+import io.sierra.server.info.QuorumReport;
+import io.sierra.server.info.ReplicaCopyStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import java.util.function.Function;
 final class ClusterMetrics {
     private ClusterMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, ClusterStatus cluster, List<Quorum> quorums) {
+    static void addTo(MetricFamilyBuilder out, ClusterStatus cluster, List<QuorumState> quorums) {
         ClusterHealth health = new ClusterHealth(cluster);
         out.gauge("cluster_node_index", "Index of this node in the cluster.", cluster.nodeIndex());
         out.gauges(
@@ -62,10 +62,10 @@ final class ClusterMetrics {
         conflicts(out, cluster);
     }
 
-    static void addCopy(MetricFamilyBuilder out, Optional<CopyStatus> copy) {
-        String state = copy.map(CopyStatus::state).orElse("");
+    static void addCopy(MetricFamilyBuilder out, Optional<ReplicaCopyStatus> copy) {
+        String state = copy.map(ReplicaCopyStatus::state).orElse("");
         Map<String, Integer> blocked = new TreeMap<>();
-        CopyStatus.BLOCKED_STATES.forEach(
+        ReplicaCopyStatus.BLOCKED_STATES.forEach(
                 reason -> blocked.put(reason, reason.equals(state) ? 1 : 0));
         out.gauges(
                 "cluster_copy_blocked",

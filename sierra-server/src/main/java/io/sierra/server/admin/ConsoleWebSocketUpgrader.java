@@ -42,11 +42,13 @@ final class ConsoleWebSocketUpgrader {
     private static final String KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     private final ConsoleOriginPolicy originPolicy;
-    private final ClientEntrance entrance;
-    private final BrowserTabKeyStore keys;
+    private final ConsoleConnectionHandoff entrance;
+    private final ConsoleLoginKeyStore keys;
 
     ConsoleWebSocketUpgrader(
-            ConsoleOriginPolicy originPolicy, ClientEntrance entrance, BrowserTabKeyStore keys) {
+            ConsoleOriginPolicy originPolicy,
+            ConsoleConnectionHandoff entrance,
+            ConsoleLoginKeyStore keys) {
         this.originPolicy = originPolicy;
         this.entrance = entrance;
         this.keys = keys;
@@ -123,8 +125,10 @@ final class ConsoleWebSocketUpgrader {
                         .maxFramePayloadLength(MAX_MESSAGE_BYTES)
                         .allowExtensions(false)
                         .build();
+        WebSocket13FrameDecoder decoder = new WebSocket13FrameDecoder(config);
+        decoder.setDiscardAfterReads(1); // by default, the buffer grows to hold 16 reads
         return List.of(
-                new WebSocket13FrameDecoder(config),
+                decoder,
                 new WebSocket13FrameEncoder(/* maskPayload= */ false),
                 new WebSocketRespCodec());
     }

@@ -1,9 +1,13 @@
 package io.sierra.server.admin;
 
 import io.sierra.cluster.Node;
-import io.sierra.storage.deadline.internal.DeadlineService;
-import io.sierra.storage.deadline.internal.DeadlineStatus;
+import io.sierra.storage.deadline.DeadlineService;
+import io.sierra.storage.deadline.DeadlineStatus;
 
+/**
+ * Exports the Prometheus metrics for deadlines, which are events that the server appends at a
+ * scheduled time.
+ */
 final class DeadlineMetrics {
     private DeadlineMetrics() {}
 

@@ -1,6 +1,5 @@
 package io.sierra.server.admin;
 
-import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
@@ -9,7 +8,7 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.sierra.storage.concurrent.DurationCounts;
+import io.sierra.server.info.CommandCallStatistics;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -18,7 +17,7 @@ import java.util.Map;
  * name. The Prometheus library adds suffixes such as {@code _total}.
  */
 final class MetricFamilyBuilder {
-    private static final String PREFIX = "sierradb_";
+    static final String PREFIX = "sierradb_";
 
     private final MetricSnapshots.Builder all = MetricSnapshots.builder();
 
@@ -39,7 +38,7 @@ final class MetricFamilyBuilder {
     }
 
     void gauge(String name, String help, Number value) {
-        gauges(name, help, Labels.EMPTY, value);
+        gauges(name, help, Map.of(Labels.EMPTY, value));
     }
 
     /** Adds a gauge with one series per map key, which becomes the value of {@code label}. */
@@ -62,20 +61,11 @@ final class MetricFamilyBuilder {
 
     /** Adds an info metric: a constant 1 whose label carries the text. */
     void info(String name, String help, String label, String text) {
-        gauges(name + "_info", help, labels(label, text), 1);
-    }
-
-    void durations(String name, String help, DurationCounts counts) {
-        all.metricSnapshot(
-                HistogramSnapshot.builder()
-                        .name(PREFIX + name)
-                        .help(help)
-                        .dataPoint(point(Labels.EMPTY, counts))
-                        .build());
+        gauges(name + "_info", help, Map.of(labels(label, text), 1));
     }
 
     /** Adds a duration histogram with one series per map key. */
-    void durations(String name, String help, String label, Map<?, DurationCounts> values) {
+    void durations(String name, String help, String label, Map<?, CommandCallStatistics> values) {
         HistogramSnapshot.Builder family =
                 HistogramSnapshot.builder().name(PREFIX + name).help(help);
         values.forEach((key, counts) -> family.dataPoint(point(labels(label, key), counts)));
@@ -86,19 +76,6 @@ final class MetricFamilyBuilder {
         return all.build();
     }
 
-    private void gauges(String name, String help, Labels labels, Number value) {
-        all.metricSnapshot(
-                GaugeSnapshot.builder()
-                        .name(PREFIX + name)
-                        .help(help)
-                        .dataPoint(
-                                GaugeDataPointSnapshot.builder()
-                                        .labels(labels)
-                                        .value(value.doubleValue())
-                                        .build())
-                        .build());
-    }
-
     private static Labels labels(String label, Object key) {
         return Labels.of(label, key.toString());
     }
@@ -107,13 +84,11 @@ final class MetricFamilyBuilder {
         return CounterDataPointSnapshot.builder().labels(labels).value(value.doubleValue()).build();
     }
 
-    private static HistogramDataPointSnapshot point(Labels labels, DurationCounts counts) {
+    private static HistogramDataPointSnapshot point(Labels labels, CommandCallStatistics counts) {
         return HistogramDataPointSnapshot.builder()
                 .labels(labels)
-                .classicHistogramBuckets(
-                        ClassicHistogramBuckets.of(
-                                DurationCounts.longestSeconds(), counts.counts()))
-                .sum(counts.totalSeconds())
+                .classicHistogramBuckets(LatencyHistogramBuckets.of(counts.latencies()))
+                .sum(LatencyHistogramBuckets.seconds(counts.totalNanos()))
                 .build();
     }
 }

@@ -1,19 +1,20 @@
 package io.sierra.server.admin;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
-import io.sierra.server.connection.FrontEndStatus;
-import io.sierra.server.groups.Groups;
-import io.sierra.server.info.EventCounter;
-import io.sierra.server.info.internal.CopyStatus;
-import io.sierra.server.streams.GroupStatus;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.groups.GroupManager;
+import io.sierra.server.connection.ClientListenerStatus;
+import io.sierra.server.info.CommittedEventCounter;
+import io.sierra.server.info.ReplicaCopyStatus;
+import io.sierra.server.streamgroups.GroupStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
@@ -21,24 +22,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves {@code /metrics} in the Prometheus or OpenMetrics text format. Not thread-safe. Loads the
- * Prometheus library on the first request.
+ * Serves {@code /metrics} in the Prometheus or OpenMetrics text format. Not thread-safe. Loads most
+ * of the Prometheus library on the first request.
  */
 final class MetricsEndpoint {
     private final Node node;
-    private final Supplier<FrontEndStatus> frontEnd;
-    private final Groups groups;
+    private final Supplier<ClientListenerStatus> frontEnd;
+    private final GroupManager groups;
     private final Supplier<List<GroupStatus>> workers;
-    private final EventCounter events;
+    private final CommittedEventCounter events;
+    private final Histogram syncDurations;
     private @Nullable PrometheusRegistry registry;
 
     MetricsEndpoint(
-            Node node, Supplier<FrontEndStatus> frontEnd, Supplier<List<GroupStatus>> workers) {
+            Node node,
+            Supplier<ClientListenerStatus> frontEnd,
+            Supplier<List<GroupStatus>> workers) {
         this.workers = workers;
         this.node = node;
         this.frontEnd = frontEnd;
-        this.groups = new Groups(node);
-        this.events = new EventCounter(node);
+        this.groups = new GroupManager(node);
+        this.events = new CommittedEventCounter(node);
+        this.syncDurations = StoreMetrics.observeSyncs(node);
     }
 
     /** Requests the event counts that the first scrape needs. Returns true once all are known. */
@@ -63,6 +68,7 @@ final class MetricsEndpoint {
         if (known == null) {
             known = new PrometheusRegistry();
             JvmMetrics.builder().register(known);
+            known.register(syncDurations);
             known.register((MultiCollector) this::collect);
             registry = known;
         }
@@ -71,17 +77,18 @@ final class MetricsEndpoint {
 
     private MetricSnapshots collect() {
         MetricFamilyBuilder families = new MetricFamilyBuilder();
-        FrontEndStatus status = frontEnd.get();
+        ClientListenerStatus status = frontEnd.get();
         TrafficMetrics.addTo(families, status, node);
         StoreMetrics.addTo(families, node, events);
         DeadlineMetrics.addTo(families, node);
-        GroupMetrics.addTo(families, groups, node);
-        PollerMetrics.addTo(families, status.metrics().pollers(), node, groups.clock().nanoTime());
+        PartitionGroupMetrics.addTo(families, groups, node);
+        FeedConsumerMetrics.addTo(
+                families, status.metrics().pollers(), node, groups.clock().nanoTime());
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {
             ClusterMetrics.addTo(families, cluster, node.availability().quorums());
-            ClusterMetrics.addCopy(families, CopyStatus.of(node, cluster));
+            ClusterMetrics.addCopy(families, ReplicaCopyStatus.of(node, cluster));
         }
         return families.snapshots();
     }

@@ -1,9 +1,9 @@
 package io.sierra.server.admin;
 
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.NodeStatus;
-import io.sierra.cluster.partition.internal.Fence;
+import io.sierra.cluster.partition.FencingReason;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.NodeStatus;
 import io.sierra.server.info.ClusterHealth;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,7 +25,7 @@ record ReadinessStatus(String reason) {
         if (!hang.isEmpty()) {
             return new ReadinessStatus(hang);
         }
-        Fence fence = node.fence();
+        FencingReason fence = node.fence();
         if (fence != null) {
             return new ReadinessStatus(fence.reason());
         }

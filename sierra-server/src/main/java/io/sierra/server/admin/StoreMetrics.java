@@ -1,20 +1,21 @@
 package io.sierra.server.admin;
 
+import io.prometheus.metrics.core.metrics.Histogram;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.NodeStatus;
-import io.sierra.cluster.NodeStatus.BucketStatus;
-import io.sierra.cluster.ScrubStatus;
+import io.sierra.cluster.scrub.ScrubStatus;
+import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.status.NodeStatus.BucketStatus;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.info.EventCounter;
-import io.sierra.storage.MetaFile;
+import io.sierra.server.info.CommittedEventCounter;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.backup.internal.BackupKind;
-import io.sierra.storage.backup.internal.BackupTimes;
+import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.bucket.CompressionStatus;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.healing.HealingStatus;
+import io.sierra.storage.meta.BackupKind;
+import io.sierra.storage.meta.BackupTimestampFiles;
+import io.sierra.storage.meta.StoreMetadata;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -30,7 +31,21 @@ import org.jspecify.annotations.Nullable;
 final class StoreMetrics {
     private StoreMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, Node node, EventCounter events) {
+    /** Returns a histogram that observes the node's log syncs from now on. */
+    static Histogram observeSyncs(Node node) {
+        Histogram durations =
+                Histogram.builder()
+                        .name(MetricFamilyBuilder.PREFIX + "sync_duration_seconds")
+                        .help("Duration of log syncs (fsync).")
+                        .classicOnly()
+                        .classicUpperBounds(LatencyHistogramBuckets.upperBounds())
+                        .withoutExemplars()
+                        .build();
+        node.onSync(nanos -> durations.observe(LatencyHistogramBuckets.seconds(nanos)));
+        return durations;
+    }
+
+    static void addTo(MetricFamilyBuilder out, Node node, CommittedEventCounter events) {
         NodeStatus status = node.status();
         events.count()
                 .ifPresent(count ->
@@ -47,7 +62,6 @@ final class StoreMetrics {
                 partitions(node));
         buckets(out, status);
         backPressure(out, node.backPressure());
-        out.durations("sync_duration_seconds", "Duration of log syncs (fsync).", node.syncTimes());
         disk(out, status);
         indexes(out, status);
         scrub(out, node.scrubStatus());
@@ -115,7 +129,7 @@ final class StoreMetrics {
     }
 
     private static void backup(MetricFamilyBuilder out, NodeStatus status) {
-        BackupTimes times = new BackupTimes(Path.of(status.directory()));
+        BackupTimestampFiles times = new BackupTimestampFiles(Path.of(status.directory()));
         out.gauge(
                 "last_backup_timestamp_seconds",
                 "Unix time at which the last successful backup of this node completed, or the"
@@ -228,7 +242,7 @@ final class StoreMetrics {
 
     /** Adds the disk space metrics, unless the size is unknown or the data directory is missing. */
     private static void disk(MetricFamilyBuilder out, NodeStatus status) {
-        File disk = new File(status.directory(), MetaFile.PATH);
+        File disk = new File(status.directory(), StoreMetadata.PATH);
         if (disk.getTotalSpace() > 0) {
             out.gauge(
                     "disk_free_bytes",

@@ -1,12 +1,16 @@
 package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
-import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.streamgroups.GroupStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
+/**
+ * Exports the Prometheus metrics for {@code XREADGROUP} consumer groups: their lag, and their
+ * pending and parked entries.
+ */
 final class StreamGroupMetrics {
     private StreamGroupMetrics() {}
 

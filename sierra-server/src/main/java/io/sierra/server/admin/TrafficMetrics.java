@@ -1,8 +1,8 @@
 package io.sierra.server.admin;
 
 import io.sierra.cluster.Node;
-import io.sierra.server.connection.FrontEndStatus;
-import io.sierra.server.info.CommandCounts;
+import io.sierra.server.connection.ClientListenerStatus;
+import io.sierra.server.info.CommandCallStatistics;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.tls.TlsContext;
@@ -14,7 +14,7 @@ import java.util.function.Function;
 final class TrafficMetrics {
     private TrafficMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, FrontEndStatus frontEnd, Node node) {
+    static void addTo(MetricFamilyBuilder out, ClientListenerStatus frontEnd, Node node) {
         ServerMetrics metrics = frontEnd.metrics();
         out.info(
                 "build",
@@ -27,7 +27,7 @@ final class TrafficMetrics {
     }
 
     private static void connections(
-            MetricFamilyBuilder out, FrontEndStatus frontEnd, ServerMetrics metrics) {
+            MetricFamilyBuilder out, ClientListenerStatus frontEnd, ServerMetrics metrics) {
         out.gauge("connections", "Number of open client connections.", metrics.connected());
         out.gauge(
                 "connections_limit",
@@ -51,7 +51,7 @@ final class TrafficMetrics {
                 frontEnd.heldBytes());
         out.gauge(
                 "client_memory_limit_bytes",
-                "Limit on client memory, above which the server closes connections"
+                "Limit on client memory, near which the server pauses or rejects clients"
                         + " (limits.memory_bytes).",
                 frontEnd.memoryBytes());
         out.gauge(
@@ -83,7 +83,7 @@ final class TrafficMetrics {
     }
 
     private static void commands(MetricFamilyBuilder out, ServerMetrics metrics) {
-        Map<String, CommandCounts> counts = metrics.commandCounts();
+        Map<String, CommandCallStatistics> counts = metrics.commandCounts();
         out.counter(
                 "commands",
                 "Number of commands received, including unknown commands.",
@@ -93,18 +93,18 @@ final class TrafficMetrics {
                 "Command latency from reading the command until its reply is ready, including disk"
                         + " syncs.",
                 "command",
-                each(counts, CommandCounts::durations));
+                counts);
         out.counters(
                 "command_failures",
                 "Number of commands that ran and returned an error.",
                 "command",
-                each(counts, CommandCounts::failed));
+                each(counts, CommandCallStatistics::failed));
         out.counters(
                 "command_rejections",
                 "Number of commands that were rejected before execution, for example because they"
                         + " were malformed.",
                 "command",
-                each(counts, CommandCounts::rejected));
+                each(counts, CommandCallStatistics::rejected));
         out.counters(
                 "error_replies",
                 "Number of error replies, by error code.",
@@ -135,7 +135,7 @@ final class TrafficMetrics {
     }
 
     private static <T> Map<String, T> each(
-            Map<String, CommandCounts> counts, Function<CommandCounts, T> value) {
+            Map<String, CommandCallStatistics> counts, Function<CommandCallStatistics, T> value) {
         Map<String, T> values = new TreeMap<>();
         counts.forEach((command, count) -> values.put(command, value.apply(count)));
         return values;

@@ -5,7 +5,7 @@ import io.sierra.server.SierraServer;
 import io.sierra.server.admin.AdminListener;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
-import io.sierra.server.streams.GroupOverview;
+import io.sierra.server.streamgroups.StreamGroupLister;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +33,7 @@ final class AdminListenerLauncher {
                             settings.names(),
                             node,
                             server::status,
-                            new GroupOverview(node, server.streamGroups())::nearby,
+                            new StreamGroupLister(node, server.streamGroups())::nearby,
                             server::takeOver);
             int port = admin.localAddress().getPort();
             LOG.info(

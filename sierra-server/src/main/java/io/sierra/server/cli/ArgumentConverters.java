@@ -9,7 +9,10 @@ import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converts arguments in any letter case, with errors that name no Java type. */
+/**
+ * Registers the picocli converters for command-line values such as numbers, paths and UUIDs. Enum
+ * values may have any letter case, and error messages name no Java type.
+ */
 final class ArgumentConverters {
     private ArgumentConverters() {}
 

@@ -2,7 +2,7 @@ package io.sierra.server.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.server.config.internal.ServerConfig;
+import io.sierra.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;

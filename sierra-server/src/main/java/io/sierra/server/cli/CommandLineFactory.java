@@ -1,13 +1,13 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.cluster.ClusterCommand;
-import io.sierra.server.cli.cluster.RecoverCommand;
-import io.sierra.server.cli.store.StoreCommand;
-import io.sierra.server.cli.store.StoreCommands;
-import io.sierra.server.cli.tool.ToolCommand;
-import io.sierra.server.cli.tool.Version;
-import io.sierra.server.cli.transfer.TransferCommands;
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
+import io.sierra.tools.ToolCommand;
+import io.sierra.tools.VersionProvider;
+import io.sierra.tools.cluster.ClusterCommand;
+import io.sierra.tools.cluster.RecoverCommand;
+import io.sierra.tools.exports.ImportExportCommands;
+import io.sierra.tools.store.AbstractDataDirectoryCommand;
+import io.sierra.tools.store.DataDirectoryCommands;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -27,25 +27,26 @@ import picocli.CommandLine.ParseResult;
 final class CommandLineFactory {
     private static final int HELP_WIDTH_COLUMNS = 100;
 
-    /** The server flags that a {@link StoreCommand} does not declare. */
+    /** The server flags that a {@link AbstractDataDirectoryCommand} does not declare. */
     private static final Set<ServerFlag> ADDED_FLAGS =
             EnumSet.complementOf(EnumSet.of(ServerFlag.DIR, ServerFlag.CONFIG));
 
     private CommandLineFactory() {}
 
     /** Creates the root command, which starts the server, and its subcommands. */
-    static CommandLine create(Host host, RunServerCommand server, String... arguments) {
+    static CommandLine create(HostEnvironment host, RunServerCommand server, String... arguments) {
         CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
         addSubcommands(commandLine, host, arguments);
         addServerFlagsToOfflineTools(commandLine);
         ArgumentConverters.register(commandLine);
         listCommandsFirst(commandLine);
-        commandLine.setAllowSubcommandsAsOptionParameters(
-                true); // a directory may be named "backup"
+        commandLine.setAllowSubcommandsAsOptionParameters(true); // see MistypedValueCheck
+        commandLine.setPosixClusteredShortOptionsAllowed(false); // -debug is not -d ebug
         commandLine.setExpandAtFiles(false); // a stream id may start with @
         commandLine.setExecutionStrategy(parsed -> {
+            MistypedValueCheck.check(parsed);
             if (parsed.hasSubcommand()) {
-                LogControl.useStandardError();
+                RuntimeLogSettings.useStandardError();
                 forwardFlags(parsed);
                 applyServerFlags(parsed.asCommandLineList().getLast());
             }
@@ -71,9 +72,9 @@ final class CommandLineFactory {
      * Adds the subcommand that the first argument names, or else all subcommands. Picocli inspects
      * each command by reflection, which dominates the startup time of a tool.
      */
-    private static void addSubcommands(CommandLine root, Host host, String[] arguments) {
-        List<ToolCommand> tools = new ArrayList<>(TransferCommands.create());
-        tools.addAll(StoreCommands.create(host));
+    private static void addSubcommands(CommandLine root, HostEnvironment host, String[] arguments) {
+        List<ToolCommand> tools = new ArrayList<>(ImportExportCommands.create());
+        tools.addAll(DataDirectoryCommands.create(host));
         for (ToolCommand tool : tools) {
             String name = tool.getClass().getAnnotation(CommandLine.Command.class).name();
             if (arguments.length > 0 && arguments[0].equals(name)) {
@@ -89,7 +90,7 @@ final class CommandLineFactory {
 
     /** Lets the commands that work on a node's files accept the command line of that node. */
     private static void addServerFlagsToOfflineTools(CommandLine command) {
-        if (command.getCommand() instanceof StoreCommand) {
+        if (command.getCommand() instanceof AbstractDataDirectoryCommand) {
             ADDED_FLAGS.forEach(flag ->
                     command.getCommandSpec().addOption(optionOf(flag).hidden(true).build()));
         }
@@ -97,11 +98,11 @@ final class CommandLineFactory {
     }
 
     private static void applyServerFlags(CommandLine command) {
-        if (command.getCommand() instanceof StoreCommand tool) {
+        if (command.getCommand() instanceof AbstractDataDirectoryCommand tool) {
             ServerArguments arguments = arguments(command, ADDED_FLAGS);
             tool.useServerFlags(arguments.settings());
             if (!arguments.log().isEmpty()) {
-                LogControl.apply(arguments.log());
+                RuntimeLogSettings.apply(arguments.log());
             }
         }
     }
@@ -130,7 +131,8 @@ final class CommandLineFactory {
             if (flag.type() != String.class) {
                 continue; // --help and --version
             }
-            if (subcommandOption == null || !(command.getCommand() instanceof StoreCommand)) {
+            if (subcommandOption == null
+                    || !(command.getCommand() instanceof AbstractDataDirectoryCommand)) {
                 command.getErr()
                         .printf(
                                 "sierradb: ignoring %s before %s: this flag applies only to the"
@@ -165,7 +167,7 @@ final class CommandLineFactory {
                 CommandSpec.wrapWithoutInspection(start)
                         .name("sierradb")
                         .mixinStandardHelpOptions(true)
-                        .versionProvider(new Version());
+                        .versionProvider(new VersionProvider());
         spec.usageMessage()
                 .width(HELP_WIDTH_COLUMNS)
                 .customSynopsis("sierradb COMMAND [ARGUMENT...]", "   or: sierradb [FLAG...]")

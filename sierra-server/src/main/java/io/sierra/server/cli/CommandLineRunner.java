@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
 import java.io.PrintWriter;
 
 /** Runs a command line, bypassing picocli if the arguments just start the server. */
@@ -8,14 +8,14 @@ final class CommandLineRunner {
     // Equals picocli's ExitCode.OK, which is not referenced to avoid loading picocli.
     private static final int SUCCESS = 0;
 
-    private final Host host;
+    private final HostEnvironment host;
     private final RunServerCommand server;
     private final PrintWriter out;
     private final PrintWriter err;
 
     /** Creates a runner that prints results to {@code out}, progress and errors to {@code err}. */
     CommandLineRunner(
-            Host host,
+            HostEnvironment host,
             ServerLauncher launcher,
             StopSignal stopSignal,
             PrintWriter out,

@@ -1,11 +1,11 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.SettingsException;
-import io.sierra.server.text.internal.ControlCharacters;
-import io.sierra.server.text.internal.ExceptionText;
-import io.sierra.storage.WrongSettingException;
-import io.sierra.storage.io.UnreachableException;
+import io.sierra.server.text.ControlCharacters;
+import io.sierra.server.text.ExceptionMessageSimplifier;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.meta.WrongSettingException;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
@@ -42,7 +42,7 @@ final class FailurePrinter {
                     case FileAlreadyExistsException file when file.getReason() == null ->
                             file.getFile() + ": file exists";
                     case FileSystemException system -> String.valueOf(system.getMessage());
-                    case UnreachableException unreachable ->
+                    case StorageUnavailableException unreachable ->
                             String.valueOf(unreachable.getMessage());
                     case WrongSettingException setting -> String.valueOf(setting.getMessage());
                     case IOException io when io.getClass() == IOException.class ->
@@ -58,7 +58,7 @@ final class FailurePrinter {
             err.println(
                     "sierradb: "
                             + ControlCharacters.escapeEachLine(
-                                    ExceptionText.withoutClassNames(text)));
+                                    ExceptionMessageSimplifier.withoutClassNames(text)));
         }
         err.flush();
     }

@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.ToolCommand;
+import io.sierra.tools.ToolCommand;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;

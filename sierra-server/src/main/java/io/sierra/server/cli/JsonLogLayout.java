@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.LayoutBase;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.sierra.server.text.internal.ControlCharacters;
+import io.sierra.server.text.ControlCharacters;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -21,9 +21,10 @@ final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
             json.writeStringField("time", LogLayout.timeOf(event));
             json.writeStringField("level", event.getLevel().toString());
             json.writeStringField("logger", event.getLoggerName());
-            json.writeStringField("message", LogText.shorten(event.getFormattedMessage()));
+            json.writeStringField("message", LogSanitizer.shorten(event.getFormattedMessage()));
             if (event.getThrowableProxy() != null) {
-                json.writeStringField("exception", LogText.stackTrace(event.getThrowableProxy()));
+                json.writeStringField(
+                        "exception", LogSanitizer.stackTrace(event.getThrowableProxy()));
             }
             json.writeEndObject();
         } catch (IOException e) {

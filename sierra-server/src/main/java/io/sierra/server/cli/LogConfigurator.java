@@ -35,7 +35,8 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(console);
-        LogControl.OWN_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.INFO));
+        RuntimeLogSettings.OWN_LOGGERS.forEach(
+                name -> context.getLogger(name).setLevel(Level.INFO));
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 }

@@ -26,9 +26,9 @@ final class LogLayout extends LayoutBase<ILoggingEvent> {
         String level = event.getLevel().toString();
         line.append(' ').append(level).repeat(' ', LEVEL_LENGTH - level.length());
         line.append(abbreviator.abbreviate(event.getLoggerName())).append(": ");
-        line.append(LogText.line(event.getFormattedMessage())).append(System.lineSeparator());
+        line.append(LogSanitizer.line(event.getFormattedMessage())).append(System.lineSeparator());
         if (event.getThrowableProxy() != null) {
-            line.append(LogText.stackTrace(event.getThrowableProxy()));
+            line.append(LogSanitizer.stackTrace(event.getThrowableProxy()));
         }
         return line.toString();
     }

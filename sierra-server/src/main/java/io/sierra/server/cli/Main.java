@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
 import java.io.PrintWriter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +18,9 @@ public final class Main {
                         .problem(arguments, System.getenv(), System.getProperty("user.dir", "")));
         // Format numbers in replies, reports and logs independently of the user's locale.
         Locale.setDefault(Locale.ROOT);
-        DnsCache.shorten();
+        DnsCacheSettings.shorten();
         NodeLauncher launcher = new NodeLauncher(); // initializes logging before anything logs
-        LogControl.useBuffer();
+        RuntimeLogSettings.useBuffer();
         StopSignal stopSignal = new StopSignal();
         int exitCode = run(launcher, stopSignal, arguments);
         System.exit(exitCode == 0 ? stopSignal.exitCode() : exitCode);
@@ -35,7 +35,7 @@ public final class Main {
 
     static int run(ServerLauncher launcher, StopSignal stopSignal, String... arguments) {
         return new CommandLineRunner(
-                        Host.current(),
+                        HostEnvironment.current(),
                         launcher,
                         stopSignal,
                         new PrintWriter(System.out, true, System.out.charset()),

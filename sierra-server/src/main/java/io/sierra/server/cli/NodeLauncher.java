@@ -1,30 +1,30 @@
 package io.sierra.server.cli;
 
-import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
-import io.sierra.cluster.ScrubOptions;
-import io.sierra.cluster.internal.CloneOptions;
-import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.admin.AdminListener;
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.HostAndPort;
+import io.sierra.server.config.ReadMode;
+import io.sierra.server.config.ServerConfig;
 import io.sierra.server.config.Settings;
-import io.sierra.server.config.internal.ServerConfig;
-import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
-import io.sierra.server.connection.TlsEntrance;
+import io.sierra.server.connection.TlsEndpoint;
 import io.sierra.server.info.ServerFacts;
-import io.sierra.server.resp.RespLimits;
 import io.sierra.server.retention.RetentionOptions;
-import io.sierra.storage.EventStore;
+import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.meta.DataDirectory;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -40,7 +40,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the real server: opens the node and starts its network listeners. */
+/**
+ * Starts a server from its settings: opens the node's storage, joins the cluster if there is one,
+ * and starts the network listeners.
+ */
 final class NodeLauncher implements ServerLauncher {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
 
@@ -66,7 +69,7 @@ final class NodeLauncher implements ServerLauncher {
 
     @Override
     public void prepare() {
-        HeapBudget.ofThisProcess().limitNettyDirectMemory();
+        HeapSettingsLimiter.ofThisProcess().limitNettyDirectMemory();
         Thread.ofPlatform().daemon().name("sierra-prepare").start(SierraServer::prepare);
     }
 
@@ -75,19 +78,19 @@ final class NodeLauncher implements ServerLauncher {
         Settings settings = config.settings();
         FrontEndOptions frontEnd = frontEndOptions(settings);
         logReducedLimits(settings.limits(), frontEnd);
-        TlsEntrance tls = TlsSetup.of(settings.tls());
+        TlsEndpoint tls = TlsSetup.of(settings.tls());
         requireAdminAndTlsFree(settings);
-        requireAvailable(config.codec());
-        LocalNode node = open(config);
+        requireAvailable(settings.segment().codec());
+        LocalNode node = open(settings);
         node.setReadCacheBytes(
-                HeapBudget.ofThisProcess()
+                HeapSettingsLimiter.ofThisProcess()
                         .configure(
-                                config.readCacheBytes(),
+                                settings.cache().readBytes(),
                                 settings.limits().memoryBytes(),
                                 settings.cache().capacityBytes()));
         try {
-            node.startCompression(config.codec());
-            AccessOptions access = accessOptions(settings);
+            node.maintenance().startCompression(settings.segment().codec());
+            AccessControlOptions access = accessOptions(settings);
             RetentionOptions retention =
                     RetentionOptions.DEFAULT.withEnabled(settings.erase().isRetentionEnabled());
             RunningNode running =
@@ -95,9 +98,16 @@ final class NodeLauncher implements ServerLauncher {
                             settings,
                             node,
                             SierraServer.start(
-                                    node, frontEnd, access, tls, retention, config.values()));
-            node.startScrub(scrubOptions(settings));
-            node.startArchive(archiveOptions(settings.archive()), config.archiveGrace());
+                                    node,
+                                    frontEnd,
+                                    access,
+                                    tls,
+                                    retention,
+                                    config.values(),
+                                    ConsumerClock.SYSTEM));
+            node.maintenance().startScrub(scrubOptions(settings));
+            node.maintenance()
+                    .startArchive(archiveOptions(settings.archive()), settings.archive().grace());
             return running;
         } catch (IOException e) {
             node.close();
@@ -134,16 +144,16 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     private static void logReducedLimits(Settings.Limits configured, FrontEndOptions frontEnd) {
-        HeapBudget heap = HeapBudget.ofThisProcess();
-        if (frontEnd.memoryBytes() < configured.memoryBytes()) {
+        HeapSettingsLimiter heap = HeapSettingsLimiter.ofThisProcess();
+        if (frontEnd.buffers().memoryBytes() < configured.memoryBytes()) {
             LOG.info(
                     "reduced limits.memory_bytes to {} from {} to fit the heap (SIERRA_HEAP) of {}"
                             + " bytes",
-                    frontEnd.memoryBytes(),
+                    frontEnd.buffers().memoryBytes(),
                     configured.memoryBytes(),
                     heap.bytes());
         }
-        int connections = frontEnd.maxConnections();
+        int connections = frontEnd.listener().maxConnections();
         if (connections < configured.maxConnections()) {
             boolean isLimitedByHeap = connections == heap.connections(configured.maxConnections());
             LOG.warn(
@@ -187,7 +197,7 @@ final class NodeLauncher implements ServerLauncher {
         }
 
         /** Returns true if the cluster's layout matches every explicitly configured setting. */
-        private boolean canAdopt(Hello.Layout layout) {
+        private boolean canAdopt(Handshake.Layout layout) {
             Settings.Partition partition = settings.partition();
             Settings.Segment segment = settings.segment();
             boolean fits =
@@ -216,30 +226,30 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static LocalNode open(ServerConfig config) {
-        Settings settings = config.settings();
-        WriteBufferCheck buffers =
-                new WriteBufferCheck(settings.bucket().count(), settings.segment().sizeBytes());
+    private static LocalNode open(Settings settings) {
+        WriteBufferMemoryCheck buffers =
+                new WriteBufferMemoryCheck(
+                        settings.bucket().count(), settings.segment().sizeBytes());
         buffers.requireRoom();
         try {
-            if (EventStore.meta(settings.directory()).isEmpty()) {
+            if (StoreMetadata.readIfPresent(settings.directory()).isEmpty()) {
                 requireFree(settings.network().clientAddress(), clientSetting(settings));
             }
             NodeOptions options = nodeOptions(settings);
             Settings.Cluster cluster = settings.cluster();
             if (cluster != null) {
-                options =
-                        options.withCluster(
-                                clusterOptions(settings, cluster, config.moveBytesPerSecond()));
+                options = options.withCluster(clusterOptions(settings, cluster));
                 requireClusterPortsFree(cluster);
             }
             return LocalNode.open(
                     options,
-                    FileDevice.open(options.directory()),
+                    DataDirectory.open(options.directory()),
                     InstantSource.system(),
-                    DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()),
-                    config.zone(),
-                    new CloneOptions(config.clones(), count -> bucketCountProblem(config, count)));
+                    DeadlineOptions.DEFAULT.withEnabled(settings.firesDeadlines()),
+                    settings.zone(),
+                    new CloneOptions(
+                            cluster != null && cluster.clones(),
+                            count -> bucketCountProblem(settings, count)));
         } catch (OutOfMemoryError e) {
             throw buffers.explain(e);
         } catch (IOException e) {
@@ -253,14 +263,14 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     /** Returns why this node could not start with the bucket count of a clone's donor, or null. */
-    private static @Nullable String bucketCountProblem(ServerConfig config, int count) {
-        int own = config.settings().bucket().count();
-        if (count != own && config.isBucketCountChosen()) {
+    private static @Nullable String bucketCountProblem(Settings settings, int count) {
+        int own = settings.bucket().count();
+        if (count != own && settings.bucket().isChosen()) {
             return "the node has %d buckets, but this node is configured with bucket.count = %d"
                     .formatted(count, own);
         }
         return count <= own
-                        || new WriteBufferCheck(count, config.settings().segment().sizeBytes())
+                        || new WriteBufferMemoryCheck(count, settings.segment().sizeBytes())
                                 .leavesMostMemory()
                 ? null
                 : "the node has %d buckets, which need a larger SIERRA_HEAP on this node"
@@ -308,7 +318,7 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     static NodeOptions nodeOptions(Settings settings) {
-        HeapBudget heap = HeapBudget.ofThisProcess();
+        HeapSettingsLimiter heap = HeapSettingsLimiter.ofThisProcess();
         StoreOptions store =
                 StoreOptions.defaults()
                         .withPartitioning(settings.partition().count(), settings.bucket().count())
@@ -328,8 +338,7 @@ final class NodeLauncher implements ServerLauncher {
                 /* cluster= */ null);
     }
 
-    static ClusterOptions clusterOptions(
-            Settings settings, Settings.Cluster cluster, long moveBytesPerSecond) {
+    static ClusterOptions clusterOptions(Settings settings, Settings.Cluster cluster) {
         Path keys = cluster.keys();
         if (keys != null && !Files.isReadable(keys)) {
             throw new CommandFailedException(
@@ -345,7 +354,7 @@ final class NodeLauncher implements ServerLauncher {
                 cluster.peers().stream().map(HostAndPort::toString).toList(),
                 cluster.multicast(),
                 keys,
-                moveBytesPerSecond,
+                cluster.moveBytesPerSecond(),
                 withoutWildcard(advertisedAddress(settings), cluster).toString(),
                 tls == null ? "" : withoutWildcard(tls.address(), cluster).toString(),
                 ServerFacts.productVersion(),
@@ -374,9 +383,9 @@ final class NodeLauncher implements ServerLauncher {
                 : clientAddress;
     }
 
-    static AccessOptions accessOptions(Settings settings) {
+    static AccessControlOptions accessOptions(Settings settings) {
         Settings.Access access = settings.access();
-        return new AccessOptions(
+        return new AccessControlOptions(
                 access.password(),
                 access.usersFile(),
                 settings.directory().resolve(USERS_COPY_FILE),
@@ -399,16 +408,22 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     static FrontEndOptions frontEndOptions(Settings settings) {
+        Settings.Cluster cluster = settings.cluster();
         Settings.Limits limits = settings.limits();
-        long memoryBytes = HeapBudget.ofThisProcess().clientBytes(limits.memoryBytes());
-        return FrontEndOptions.of(
+        long memoryBytes = HeapSettingsLimiter.ofThisProcess().clientBytes(limits.memoryBytes());
+        return new FrontEndOptions(
                 /* peerId= */ UUID.randomUUID().toString(),
                 new FrontEndOptions.Listener(
                         resolve(settings.network().clientAddress()),
                         settings.threads().eventLoops(),
                         maxConnections(settings),
                         settings.network().keepaliveSeconds()),
-                requestRules(settings),
+                new FrontEndOptions.RequestRules(
+                        settings.network().defaultProtocol(),
+                        settings.append().strictVersioning(),
+                        limits.requests(),
+                        settings.stream().idsLikeOptions(),
+                        cluster != null && cluster.reads() == ReadMode.LOCAL),
                 new FrontEndOptions.BufferLimits(
                         limits.commandsInFlight(),
                         Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_DIVISOR),
@@ -416,10 +431,10 @@ final class NodeLauncher implements ServerLauncher {
                         memoryBytes),
                 new FrontEndOptions.ReadLimits(
                         settings.threads().read(),
+                        FrontEndOptions.ReadLimits.DEFAULT_QUEUE_LENGTH,
                         (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_DIVISOR),
                         limits.maxBlockMillis()),
-                new FrontEndOptions.SlowLogLimits(
-                        settings.slowLog().slowerThanMicros(), settings.slowLog().maxLength()),
+                settings.slowLog(),
                 new FrontEndOptions.GroupLimits(
                         settings.group().memberTimeoutMillis(), settings.stream().maxDeliveries()));
     }
@@ -429,28 +444,11 @@ final class NodeLauncher implements ServerLauncher {
         int nodeCount = settings.cluster() == null ? 0 : settings.cluster().nodeCount();
         return OpenFileLimit.ofThisProcess()
                 .connections(
-                        HeapBudget.ofThisProcess().connections(settings.limits().maxConnections()),
+                        HeapSettingsLimiter.ofThisProcess()
+                                .connections(settings.limits().maxConnections()),
                         settings.bucket().count(),
                         settings.threads().eventLoops(),
                         OpenFileLimit.reservedFiles(settings.threads().read(), nodeCount));
-    }
-
-    private static FrontEndOptions.RequestRules requestRules(Settings settings) {
-        Settings.Limits limits = settings.limits();
-        return new FrontEndOptions.RequestRules(
-                switch (settings.network().defaultProtocol()) {
-                    case AUTO -> DefaultProtocol.AUTO;
-                    case RESP2 -> DefaultProtocol.RESP2;
-                    case RESP3 -> DefaultProtocol.RESP3;
-                },
-                settings.append().strictVersioning(),
-                new RespLimits(
-                        Math.toIntExact(limits.maxBulkBytes()),
-                        limits.maxRequestBytes(),
-                        limits.maxArrayLength(),
-                        limits.maxNesting(),
-                        Math.toIntExact(limits.maxInlineBytes())),
-                settings.stream().idsLikeOptions());
     }
 
     static InetSocketAddress resolve(HostAndPort address) {

@@ -1,7 +1,7 @@
 package io.sierra.server.cli;
 
 import io.sierra.server.admin.AdminListener;
-import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.tools.CommandFailedException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.sierra.server.cli;
 
 import io.sierra.server.cli.ServerLauncher.RunningServer;
-import io.sierra.server.config.Host;
 import io.sierra.server.config.HostAndPort;
+import io.sierra.server.config.HostEnvironment;
+import io.sierra.server.config.ServerConfig;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.SettingsLoader;
-import io.sierra.server.config.internal.ServerConfig;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +19,11 @@ final class RunServerCommand {
     /** A pseudo signal name with which the server requests its own restart. */
     private static final String RESTART = "restart";
 
-    private final Host host;
+    private final HostEnvironment host;
     private final ServerLauncher launcher;
     private final StopSignal stopSignal;
 
-    RunServerCommand(Host host, ServerLauncher launcher, StopSignal stopSignal) {
+    RunServerCommand(HostEnvironment host, ServerLauncher launcher, StopSignal stopSignal) {
         this.host = host;
         this.launcher = launcher;
         this.stopSignal = stopSignal;
@@ -42,12 +42,12 @@ final class RunServerCommand {
     /** Runs the server once; returns true if it was stopped, false if it must be restarted. */
     private boolean runUntilStopped(ServerArguments arguments) throws Exception {
         ServerConfig config =
-                SettingsLoader.loadConfig(host, arguments.configFile(), arguments.settings());
+                SettingsLoader.load(host, arguments.configFile(), arguments.settings());
         Settings settings = config.settings();
         if (settings.logFormat() == Settings.LogFormat.JSON) {
-            LogControl.useJson();
+            RuntimeLogSettings.useJson();
         }
-        LogControl.apply(arguments.log());
+        RuntimeLogSettings.apply(arguments.log());
         config.warnings().forEach(LOG::warn);
         warnIfSyncIsUnsafe(settings.sync());
 

@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.tools.CommandFailedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -8,17 +8,28 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
+/**
+ * The parsed command-line flags for starting the server. Parses ordinary command lines itself,
+ * because loading picocli would almost double the startup time.
+ */
 final class ServerArguments {
+    /** The names of the subcommands, which {@link #parse} must know without loading picocli. */
+    static final Set<String> COMMANDS =
+            Set.of(
+                    "backup", "cluster", "dump", "export", "find", "help", "import", "reindex",
+                    "repair", "restore", "scrub", "stats", "verify");
+
     private final Map<ServerFlag, String> values;
-    private final List<LogControl.LevelDirective> log;
+    private final List<RuntimeLogSettings.LevelDirective> log;
 
     /** Wraps parsed flag values; throws IllegalArgumentException on an unknown log level. */
     ServerArguments(Map<ServerFlag, String> values) {
         this.values = values;
         String levels = values.get(ServerFlag.LOG);
-        this.log = levels == null ? List.of() : LogControl.LevelDirective.parse(levels);
+        this.log = levels == null ? List.of() : RuntimeLogSettings.LevelDirective.parse(levels);
     }
 
     /**
@@ -52,9 +63,16 @@ final class ServerArguments {
         }
     }
 
-    /** Returns true if the value is not empty and does not look like a flag or a quoted string. */
+    /** Returns true if the value is plausible, and neither a subcommand nor a quoted string. */
     private static boolean isLiteral(String value) {
-        return !value.isEmpty() && "-\"'".indexOf(value.charAt(0)) < 0;
+        return isPlausible(value)
+                && !COMMANDS.contains(value)
+                && "\"'".indexOf(value.charAt(0)) < 0;
+    }
+
+    /** Returns false if the value is blank, or starts like a flag or an unexpanded path. */
+    static boolean isPlausible(String value) {
+        return !value.isBlank() && "-~$".indexOf(value.charAt(0)) < 0;
     }
 
     Map<String, String> settings() {
@@ -78,7 +96,7 @@ final class ServerArguments {
         }
     }
 
-    List<LogControl.LevelDirective> log() {
+    List<RuntimeLogSettings.LevelDirective> log() {
         return log;
     }
 

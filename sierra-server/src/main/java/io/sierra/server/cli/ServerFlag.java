@@ -23,7 +23,8 @@ enum ServerFlag {
     CLIENT_ADDRESS(
             "network.client_address",
             "IP:PORT",
-            "Address to listen on for clients. Default: 0.0.0.0:9090.",
+            "Address to listen on for clients without TLS. Default: 0.0.0.0:9090, or 127.0.0.1:9090"
+                    + " with --tls-address.",
             "--client-address"),
     CLUSTER_ADDRESS(
             "network.cluster_address",

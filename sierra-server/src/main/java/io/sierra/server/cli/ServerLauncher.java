@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.config.internal.ServerConfig;
+import io.sierra.server.config.ServerConfig;
 import java.net.InetSocketAddress;
 
 /** Starts a server. Decouples command-line handling from the server implementation. */

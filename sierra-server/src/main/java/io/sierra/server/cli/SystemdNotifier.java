@@ -1,9 +1,9 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.tls.TlsFileException;
-import io.sierra.storage.WrongSettingException;
+import io.sierra.storage.meta.WrongSettingException;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ final class SystemdNotifier {
             return;
         }
         try {
-            UnixDatagram.send(socket, "READY=1");
+            UnixDatagramSender.send(socket, "READY=1");
         } catch (IOException e) {
             LOG.warn("cannot notify systemd that the server is ready: {}", e.getMessage());
         }

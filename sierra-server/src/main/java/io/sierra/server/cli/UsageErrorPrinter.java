@@ -9,6 +9,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
+/**
+ * Prints the error for an invalid command line, with a suggested correction and a pointer to {@code
+ * --help}.
+ */
 final class UsageErrorPrinter {
     /** SierraDB's equivalents of flags that users know from other servers. */
     private static final Map<String, String> EQUIVALENTS =

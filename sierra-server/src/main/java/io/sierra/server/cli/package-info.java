@@ -1,7 +1,8 @@
 /**
- * The {@code sierradb} executable: parses the command line, then starts the server or runs a
- * subcommand. Start with {@link io.sierra.server.cli.Main}; {@code NodeLauncher} turns the settings
- * into a running server.
+ * The {@code sierradb} executable. It parses the command line, and either starts the server or runs
+ * a subcommand from {@code io.sierra.tools}. It also handles the process's logging, signals and
+ * resource limits. Start with {@link Main}; {@code NodeLauncher} turns the settings into a running
+ * server.
  */
 @NullMarked
 package io.sierra.server.cli;

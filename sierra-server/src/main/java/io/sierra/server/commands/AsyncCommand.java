@@ -1,8 +1,8 @@
 package io.sierra.server.commands;
 
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.Completion;
-import io.sierra.server.connection.KnownCommand;
+import io.sierra.server.connection.CommandDescriptor;
+import io.sierra.server.connection.EventLoopCompletion;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Consumer;
@@ -19,7 +19,7 @@ public final class AsyncCommand {
     private static final String IN_TRANSACTION =
             "ERR Command not allowed inside a transaction: send it before MULTI or after EXEC";
 
-    private final Client client;
+    private final CommandDispatcher client;
     private @Nullable Run run;
 
     /** True while EXEC runs a queued command, which must reply synchronously. */
@@ -27,7 +27,7 @@ public final class AsyncCommand {
 
     private boolean closeAfterReply;
 
-    AsyncCommand(Client client) {
+    AsyncCommand(CommandDispatcher client) {
         this.client = client;
     }
 
@@ -108,14 +108,14 @@ public final class AsyncCommand {
     }
 
     /** A handle with which a worker thread completes one asynchronous command. */
-    public final class Run implements Completion {
-        private final @Nullable KnownCommand command;
+    public final class Run implements EventLoopCompletion {
+        private final @Nullable CommandDescriptor command;
         private @Nullable Runnable next;
 
         /** Written by the worker thread, and published through the completion queue. */
         private @Nullable Runnable publishedContinuation;
 
-        private Run(@Nullable KnownCommand command) {
+        private Run(@Nullable CommandDescriptor command) {
             this.command = command;
         }
 

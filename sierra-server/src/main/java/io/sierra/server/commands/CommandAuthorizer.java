@@ -1,24 +1,25 @@
 package io.sierra.server.commands;
 
-import io.sierra.server.access.Access;
+import io.sierra.server.access.AccessControl;
 import io.sierra.server.access.Account;
 import io.sierra.server.access.User;
+import io.sierra.server.connection.ClientPermissions;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the command permissions of clients whose user is restricted. */
+/** Checks the command permissions of clients whose user is restricted or unconfirmed. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class CommandAuthorizer {
-    private final Client client;
+    private final CommandDispatcher client;
 
     /**
      * The version of the user under which all unfinished work began, or null if there are several.
      */
     private @Nullable User userOfWork;
 
-    CommandAuthorizer(Client client) {
+    CommandAuthorizer(CommandDispatcher client) {
         this.client = client;
     }
 
@@ -38,29 +39,38 @@ final class CommandAuthorizer {
         return userOfWork == null && client.isBusy();
     }
 
-    /** Returns true if the request may run, or false if it must wait for the users to load. */
+    /** Returns true if the request may run, or false if it must wait for the users. */
     boolean authorizes(CommandEntry command, Arguments request) {
         if (client.access().mustWait(command.spec(), request)) {
             awaitUsers(command, request);
             return false;
         }
         String refusal = client.access().refusal(command.spec(), request);
-        if (refusal != null) {
-            throw new RefusedException(refusal);
+        if (refusal == null) {
+            return true;
         }
-        return true;
+        if (refusal.equals(ClientPermissions.UNCONFIRMED_USERS)
+                && command.name().equals("exec")
+                && client.transaction().isOpen()) {
+            client.transaction().drop(); // clients take any reply to EXEC for the end
+            throw new RefusedException("EXECABORT " + refusal);
+        }
+        throw new RefusedException(refusal);
     }
 
     private void awaitUsers(CommandEntry command, Arguments request) {
-        Access access = client.frontEnd().access();
+        AccessControl access = client.frontEnd().access();
         client.async()
                 .beginBlocking(() -> {
-                    boolean usersLoaded = access.awaitUsers(Access.PATIENCE_MILLIS);
+                    if (access.areUsersKnown()) {
+                        access.awaitConfirmation();
+                    }
+                    boolean usersLoaded = access.awaitUsers(AccessControl.PATIENCE_MILLIS);
                     return () -> {
                         if (usersLoaded) {
                             client.handle(request);
                         } else {
-                            client.reject(command, Access.UNKNOWN_USERS);
+                            client.reject(command, AccessControl.UNKNOWN_USERS);
                         }
                     };
                 });

@@ -1,13 +1,17 @@
 package io.sierra.server.commands;
 
-import io.sierra.server.connection.KnownCommand;
+import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandSpec;
 import java.lang.reflect.Constructor;
+import org.jspecify.annotations.Nullable;
 
-/** A command's specification and implementation. {@code isWrite} is true if it appends. */
+/**
+ * An entry of the command registry: a command's specification from {@code commands.json}, and its
+ * implementation. {@code isWrite} is true if the command appends.
+ */
 public record CommandEntry(int index, CommandSpec spec, ServerCommand command, boolean isWrite)
-        implements KnownCommand {
+        implements CommandDescriptor {
     private static final String PACKAGE = CommandEntry.class.getPackageName();
 
     /** Creates an entry by instantiating the class that {@code commands.json} names. */
@@ -15,7 +19,7 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
         try {
             Constructor<?> constructor =
                     Class.forName(PACKAGE + '.' + spec.implementation()).getDeclaredConstructor();
-            constructor.setAccessible(true); // Only released commands are public.
+            constructor.setAccessible(true); // The command classes are package-private.
             Object command = constructor.newInstance();
             boolean isWrite = spec.flags().contains("write");
             return new CommandEntry(index, spec, (ServerCommand) command, isWrite);
@@ -30,8 +34,8 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
     }
 
     @Override
-    public int shownElements(Arguments request) {
-        return command.shownElements(request);
+    public @Nullable Arguments forSlowLog(Arguments request, boolean hasFailed) {
+        return command.isLoggedIfSlow() ? SlowLogRedactor.redact(spec, request, hasFailed) : null;
     }
 
     /** Returns true if the request has a valid arity for the command and its subcommand. */

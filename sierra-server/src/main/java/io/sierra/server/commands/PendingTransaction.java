@@ -3,8 +3,9 @@ package io.sierra.server.commands;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.connection.AppendReplyFormat;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.KnownCommand;
+import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.PendingAppend;
 import io.sierra.server.connection.ReplyQueue;
 import io.sierra.server.connection.Request;
@@ -22,10 +23,10 @@ final class PendingTransaction extends PendingAppend {
     PendingTransaction(
             Command.Write write,
             ClientConnection connection,
-            KnownCommand exec,
+            CommandDescriptor exec,
             Transaction transactions,
             List<QueuedCommand> commands) {
-        super(write, connection, exec);
+        super(write, AppendReplyFormat.OF_EVENTS, connection, exec);
         this.transactions = transactions;
         this.commands = commands;
     }

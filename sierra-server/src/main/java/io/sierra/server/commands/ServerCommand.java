@@ -9,13 +9,21 @@ import org.jspecify.annotations.Nullable;
  * documentation and ACL categories. One instance serves all clients, so it must be stateless.
  */
 public interface ServerCommand {
+    /** A command that is not allowed between MULTI and EXEC. */
+    interface NonTransactional extends ServerCommand {
+        @Override
+        default String insteadInTransaction() {
+            return "";
+        }
+    }
+
     /**
      * Parses the arguments into a request. Must have no side effects, because the request may be
      * deferred, or be parsed only for its {@link Request#streams}.
      *
      * @throws io.sierra.server.connection.RefusedException if the arguments are invalid
      */
-    Request parse(Words words, Client client);
+    Request parse(ArgumentCursor words, CommandDispatcher client);
 
     /**
      * Returns null if the command is allowed in a transaction, or else a hint (possibly empty) to
@@ -40,8 +48,13 @@ public interface ServerCommand {
         return false;
     }
 
-    /** Returns how many request elements the slow log may show. The rest are redacted. */
-    default int shownElements(Arguments request) {
-        return request.count();
+    /** Returns true if the request shows the user accounts, which must then be current. */
+    default boolean readsUsers(Arguments request) {
+        return false;
+    }
+
+    /** Returns false if the slow log must omit the command altogether. */
+    default boolean isLoggedIfSlow() {
+        return true;
     }
 }

@@ -2,17 +2,17 @@ package io.sierra.server.commands;
 
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult.Appended;
-import io.sierra.server.commands.internal.PreparedCommand;
-import io.sierra.server.connection.KnownCommand;
+import io.sierra.protocol.reply.ErrorCode;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.connection.ClientSession;
+import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.connection.Session;
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class Transaction {
             "EXECABORT INVALIDARG a transaction with ECHECK must append at least one event; to read"
                     + " the version of a stream, use ESVER";
 
-    private final Client client;
+    private final CommandDispatcher client;
     private final TransactionReply reply;
 
     /** Commands since MULTI; null outside of a transaction. */
@@ -40,7 +40,7 @@ public final class Transaction {
     /** The in-flight transaction that blocks later requests, or null. */
     private @Nullable PendingTransaction running;
 
-    Transaction(Client client) {
+    Transaction(CommandDispatcher client) {
         this.client = client;
         this.reply = new TransactionReply(client);
     }
@@ -67,6 +67,10 @@ public final class Transaction {
     void add(QueuedCommand queued) {
         TransactionQueue open = Objects.requireNonNull(queue);
         open.add(queued);
+        Failure noMemory = client.connection().checkMemory(open.heldBytes());
+        if (noMemory != null) {
+            throw new RefusedException(noMemory);
+        }
         client.session().queues(open.commands().size());
     }
 
@@ -80,22 +84,10 @@ public final class Transaction {
             CommandEntry command,
             Arguments words,
             Command.@Nullable Append append,
-            PreparedCommand prepared) {
-        Request alone = new Request.Follow(List.of(), IntStream::empty, prepared::runAlone);
+            TransactionalCommand prepared) {
+        Request alone = new Request.Follow(List.of(), prepared::runAlone);
         addPrepared(command, words, append, prepared::answer, alone);
         Objects.requireNonNull(queue).hold(prepared.heldBytes());
-    }
-
-    /**
-     * @deprecated Use the overload that takes a {@link PreparedCommand}.
-     */
-    @Deprecated
-    public void addPrepared(
-            CommandEntry command,
-            Arguments words,
-            Command.@Nullable Append append,
-            Consumer<@Nullable Appended> answer) {
-        addPrepared(command, words, append, answer, /* alone= */ null);
     }
 
     private void addPrepared(
@@ -105,9 +97,6 @@ public final class Transaction {
             Consumer<@Nullable Appended> answer,
             @Nullable Request alone) {
         try {
-            if (client.frontEnd().memory().isExceeded()) {
-                throw new RefusedException(client.frontEnd().memory().full());
-            }
             Request request =
                     append != null && Objects.requireNonNull(queue).registerPrepared(append.event())
                             ? new Request.Append(append)
@@ -121,15 +110,16 @@ public final class Transaction {
 
     /** Sends an error for a command that could not be prepared, and makes EXEC fail. */
     public void refuse(String error) {
-        onRejected();
+        onRejected(error);
         client.connection().replyError(error);
     }
 
-    /** Makes EXEC fail if a transaction is open. */
-    void onRejected() {
+    /** Makes EXEC fail if a transaction is open. EXEC repeats an overload, so clients retry. */
+    void onRejected(String error) {
         TransactionQueue open = queue;
         if (open != null) {
-            open.abort(ABORTED);
+            boolean isOverload = error.startsWith(ErrorCode.MAILBOXFULL.name());
+            open.abort(isOverload ? ErrorCode.EXECABORT + " " + error : ABORTED);
         }
     }
 
@@ -137,14 +127,14 @@ public final class Transaction {
         if (isOpen()) {
             throw new RefusedException("ERR MULTI calls can not be nested");
         }
-        queue = new TransactionQueue(client.frontEnd().options().respLimits());
+        queue = new TransactionQueue(client.frontEnd().options().requests().respLimits());
         client.session().queues(0);
     }
 
     /** Discards the queued commands and leaves the transaction. */
     public void drop() {
         queue = null;
-        client.session().queues(Session.NO_TRANSACTION);
+        client.session().queues(ClientSession.NO_TRANSACTION);
     }
 
     /** Returns true if a queued command, and therefore EXEC, must wait for earlier requests. */
@@ -181,7 +171,7 @@ public final class Transaction {
         if (write.events().isEmpty()) {
             throw new RefusedException(ONLY_CHECKS);
         }
-        KnownCommand exec = Objects.requireNonNull(client.current());
+        CommandDescriptor exec = Objects.requireNonNull(client.current());
         PendingTransaction transaction =
                 new PendingTransaction(write, client.connection(), exec, this, sent.commands());
         if (sent.blocksLaterRequests()) {

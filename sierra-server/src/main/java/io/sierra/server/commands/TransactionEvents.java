@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that an EXEC appended, split up among the transaction's append commands. Reads in the
- * transaction see the state just before these events, even if the transaction is a retry.
+ * Holds the result of the single atomic append that a MULTI/EXEC transaction makes, and gives each
+ * queued append command its share of the events for its reply. Reads in the transaction see the
+ * state just before these events, even if the transaction is a retry.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class TransactionEvents {

@@ -1,18 +1,18 @@
 package io.sierra.server.commands;
 
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.resp.EntryFields;
+import io.sierra.server.resp.EntryFieldsCodec;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -76,7 +76,9 @@ final class TransactionQueue {
     /** Returns true if a queued read needs a consistent snapshot of all partitions. */
     boolean isOfOneInstant() {
         return commands.stream()
-                .anyMatch(queued -> queued.request() instanceof Read read && read.isOfOneInstant());
+                .anyMatch(queued ->
+                        queued.request() instanceof ClientReadRequest read
+                                && read.isOfOneInstant());
     }
 
     @Nullable String problem() {
@@ -149,7 +151,7 @@ final class TransactionQueue {
         }
         events.addAll(write.events());
         for (NewEvent event : write.events()) {
-            if (Arrays.equals(event.name(), EntryFields.eventName())) {
+            if (Arrays.equals(event.name(), EntryFieldsCodec.eventName())) {
                 heldBytes += event.payload().length; // a copy of the arguments of XADD
             }
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class TransactionReply {
-    private final Client client;
+    private final CommandDispatcher client;
 
     /**
      * Size limit for the replies that are written synchronously. Unlike reads, these replies have
@@ -25,9 +25,9 @@ final class TransactionReply {
      */
     private final int maxBytes;
 
-    TransactionReply(Client client) {
+    TransactionReply(CommandDispatcher client) {
         this.client = client;
-        this.maxBytes = client.frontEnd().options().outputHighBytes();
+        this.maxBytes = client.frontEnd().options().buffers().outputHighBytes();
     }
 
     /** Writes the reply. {@code stored} is null if the transaction appended no events. */

@@ -1,8 +1,8 @@
 package io.sierra.server.commands;
 
-import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.resp.Arguments;
-import io.sierra.server.text.DidYouMean;
+import io.sierra.server.text.SpellingSuggester;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -90,7 +90,7 @@ final class UnknownCommandError {
     private static @Nullable String suggestionFor(String name, List<String> names) {
         return names.stream()
                 .map(known -> known.toUpperCase(Locale.ROOT))
-                .filter(known -> known.startsWith("E") && DidYouMean.isOneSlip(name, known))
+                .filter(known -> known.startsWith("E") && SpellingSuggester.isOneSlip(name, known))
                 .findFirst()
                 .map(known -> "did you mean " + known + "?")
                 .orElse(null);
@@ -102,6 +102,6 @@ final class UnknownCommandError {
         while (length < Math.min(bytes.length, maxLength) && bytes[length] != 0) {
             length++;
         }
-        return Excerpt.prefix(bytes, length);
+        return TextExcerpt.prefix(bytes, length);
     }
 }

@@ -1,10 +1,9 @@
 /**
- * Command dispatch, argument parsing and transactions. The subpackages implement the commands that
- * {@code commands.json} lists.
+ * The framework for client commands: lookup by name, argument parsing, permission checks and
+ * MULTI/EXEC transactions. The subpackages implement the commands that {@code commands.json} lists.
  *
- * <p>Start with {@link Client}. It has a {@link ServerCommand} parse the arguments ({@link Words})
- * into a {@link io.sierra.server.connection.Request}, which it then executes, defers, or queues in
- * a {@link Transaction}. It knows the four kinds of request, but no individual command.
+ * <p>Start with {@link CommandDispatcher}. It has a {@link ServerCommand} parse the arguments into
+ * a request, which it then executes, defers, or queues in a {@link Transaction}.
  */
 @NullMarked
 package io.sierra.server.commands;

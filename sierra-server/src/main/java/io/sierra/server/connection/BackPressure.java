@@ -1,6 +1,7 @@
 package io.sierra.server.connection;
 
 import io.netty.channel.Channel;
+import io.sierra.server.connection.FrontEndOptions.BufferLimits;
 import io.sierra.storage.concurrent.OwnedBy;
 
 /**
@@ -10,19 +11,25 @@ import io.sierra.storage.concurrent.OwnedBy;
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class BackPressure {
-    private final FrontEndOptions options;
+    private final BufferLimits limits;
     private final Channel channel;
     private final ReplyQueue replies;
+    private final OutputBufferMonitor output;
     private final MemoryBudget memory;
     private int inFlightRequests;
     private long inFlightBytes;
     private boolean isStalled;
 
     BackPressure(
-            FrontEndOptions options, Channel channel, ReplyQueue replies, MemoryBudget memory) {
-        this.options = options;
+            BufferLimits limits,
+            Channel channel,
+            ReplyQueue replies,
+            OutputBufferMonitor output,
+            MemoryBudget memory) {
+        this.limits = limits;
         this.channel = channel;
         this.replies = replies;
+        this.output = output;
         this.memory = memory;
     }
 
@@ -53,12 +60,28 @@ final class BackPressure {
             replies.flush();
         }
         isStalled =
-                inFlightRequests >= options.maxInFlight()
-                        || inFlightBytes >= options.maxInFlightBytes()
+                inFlightRequests >= limits.maxInFlight()
+                        || inFlightBytes >= limits.maxInFlightBytes()
                         || !channel.isWritable()
-                        || (inFlightBytes > 0 && memory.isExceeded())
-                        || replies.blockedBytes() >= options.outputHighBytes();
+                        || !memory.admitsPipeline(inFlightBytes)
+                        || (memory.isShort() && awaitsReplies())
+                        || replies.blockedBytes() >= limits.outputHighBytes();
         return !isStalled;
+    }
+
+    /** Returns true if replies have piled up. The connection resumes when they have been sent. */
+    private boolean awaitsReplies() {
+        return output.awaitBacklog() || output.replyBytes() > MemoryBudget.ALWAYS_ALLOWED_BYTES;
+    }
+
+    /** Returns true if the client has read enough for the connection to start another read. */
+    boolean admitsRead() {
+        return channel.isWritable() && !(memory.isShort() && output.awaitBacklog());
+    }
+
+    /** Returns the total size of the pages that the connection may read concurrently. */
+    long readAheadBytes() {
+        return Math.min(channel.bytesBeforeUnwritable(), memory.readAheadBytes());
     }
 
     /** Limits a closing connection, which discards requests but still answers WebSocket pings. */
@@ -69,10 +92,10 @@ final class BackPressure {
     /** Ends a stall if in-flight requests and unsent output are low enough. */
     void tryResume() {
         if (isStalled
-                && inFlightRequests <= options.maxInFlight() / 2
-                && inFlightBytes <= options.maxInFlightBytes() / 2
+                && inFlightRequests <= limits.maxInFlight() / 2
+                && inFlightBytes <= limits.maxInFlightBytes() / 2
                 && channel.isWritable()
-                && replies.blockedBytes() <= options.outputLowBytes()) {
+                && replies.blockedBytes() <= limits.outputLowBytes()) {
             isStalled = false;
         }
     }

@@ -3,7 +3,7 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.RespBuffer;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
 import java.util.Objects;
@@ -21,13 +21,13 @@ final class ChunkedReplyWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkedReplyWriter.class);
 
     private final Channel channel;
-    private final PushFlow pushFlow;
+    private final PushFlowControl pushFlow;
     private final Runnable onIdle;
-    private @Nullable Frames frames;
+    private @Nullable RespBuffer frames;
     private @Nullable Runnable onWritten;
 
     /** Creates a writer that calls {@code onIdle} when other replies may be written again. */
-    ChunkedReplyWriter(Channel channel, PushFlow pushFlow, Runnable onIdle) {
+    ChunkedReplyWriter(Channel channel, PushFlowControl pushFlow, Runnable onIdle) {
         this.channel = channel;
         this.pushFlow = pushFlow;
         this.onIdle = onIdle;
@@ -39,19 +39,25 @@ final class ChunkedReplyWriter {
 
     /** Returns the memory of the frames that are being streamed. */
     int heldBytes() {
-        Frames current = frames;
+        RespBuffer current = frames;
         return current == null ? 0 : current.heldBytes();
     }
 
+    /** Returns the length of the chunks that have not been written yet. */
+    long remainingBytes() {
+        RespBuffer current = frames;
+        return current == null ? 0 : current.lengthBytes();
+    }
+
     /** Takes ownership of the frames and streams them; calls back when written or closed. */
-    void send(Frames longFrames, Runnable whenWritten) {
+    void send(RespBuffer longFrames, Runnable whenWritten) {
         frames = longFrames;
         onWritten = whenWritten;
         sendNext(longFrames);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the close
-    private void sendNext(Frames current) {
+    private void sendNext(RespBuffer current) {
         ByteBuf chunk = null;
         try {
             int lengthBytes = pushFlow.pieceBytes();
@@ -78,7 +84,7 @@ final class ChunkedReplyWriter {
         }
     }
 
-    private void onChunkWritten(Frames current, boolean succeeded) {
+    private void onChunkWritten(RespBuffer current, boolean succeeded) {
         if (succeeded && isBusy()) {
             sendNext(current);
             if (!isBusy()) {
@@ -89,7 +95,7 @@ final class ChunkedReplyWriter {
     }
 
     void discard() {
-        Frames unsent = frames;
+        RespBuffer unsent = frames;
         if (unsent != null) {
             frames = null;
             unsent.release();

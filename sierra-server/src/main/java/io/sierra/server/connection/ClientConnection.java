@@ -11,16 +11,15 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.transport.SendRound;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.info.LoopMetrics;
+import io.sierra.server.info.EventLoopMetrics;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.ProtocolException;
+import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -37,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * the replies in request order.
  *
  * <p>This class owns the connection's lifecycle and its request loop. {@link BackPressure} decides
- * when the loop stops reading, {@link ReadSequencer} when a read may start, and {@link ReplyQueue}
- * when a reply may be sent.
+ * when the loop stops reading, {@link ReadBarrierGate} and {@link PipelinedReadSequencer} when a
+ * read may start, and {@link ReplyQueue} when a reply may be sent.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientConnection extends ChannelInboundHandlerAdapter {
@@ -53,22 +52,23 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      */
     private static final int BLOCKED_READ_AHEAD_BYTES = 16 << 10;
 
-    private final FrontEnd frontEnd;
+    private final ConnectionServices frontEnd;
     private final Channel channel;
     private final CompletionQueue completions;
-    private final LoopMetrics metrics;
-    private final Session session;
-    private final ClientAccess access;
+    private final EventLoopMetrics metrics;
+    private final ClientSession session;
+    private final ClientPermissions access;
     private final RequestReader input;
     private final ReplyQueue replies;
-    private final ReadSequencer sequencer;
-    private final ReadDispatcher reads;
+    private final PipelinedReadSequencer sequencer;
+    private final ReadBarrierGate barriers;
+    private final ReadRequestSubmitter reads;
     private final BackPressure backPressure;
     private final RequestHandler handler;
-    private final MemoryBudget.ConnectionUsage memory;
-    private final OutputBufferMonitor unsent;
-    private final PushFlow pushFlow;
-    private final CommandRecorder recorder;
+    private final MemoryBudget.ConnectionUsage usage;
+    private final ConnectionMemory memory;
+    private final PushFlowControl pushFlow;
+    private final CommandMetricsRecorder recorder;
 
     /** True if no more requests are accepted, and the connection closes after the last reply. */
     private boolean closing;
@@ -85,54 +85,79 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean processingInput;
     private boolean touched;
 
+    /** True until the work of a revoked login has been ended. */
+    private boolean isLoginRevoked;
+
+    private long receivedBytes;
+
     /** The memory used by the queued command that EXEC is running, or 0. */
     private long queuedCommandBytes;
 
     private boolean isTransactionCommitted;
 
     ClientConnection(
-            FrontEnd frontEnd, Channel channel, CompletionQueue completions, LoopMetrics metrics) {
+            ConnectionServices frontEnd,
+            Channel channel,
+            CompletionQueue completions,
+            EventLoopMetrics metrics) {
         FrontEndOptions options = frontEnd.options();
         this.frontEnd = frontEnd;
         this.channel = channel;
         this.completions = completions;
         this.metrics = metrics;
         this.session =
-                new Session(
-                        frontEnd.lastConnectionId().incrementAndGet(), options.defaultProtocol());
+                new ClientSession(
+                        frontEnd.lastConnectionId().incrementAndGet(), options.requests());
         this.access =
-                new ClientAccess(
-                        frontEnd.access(), channel.remoteAddress(), channel.localAddress());
-        this.memory = frontEnd.memory().newConnectionUsage();
-        this.input = new RequestReader(channel.alloc(), options.respLimits(), memory);
-        this.pushFlow = new PushFlow(frontEnd.memory());
+                new ClientPermissions(
+                        frontEnd.access(),
+                        channel.remoteAddress(),
+                        channel.localAddress(),
+                        this::onLoginRevoked);
+        this.usage = frontEnd.memory().newConnectionUsage();
+        this.input = new RequestReader(channel.alloc(), options.requests().respLimits(), usage);
+        this.pushFlow = new PushFlowControl(frontEnd.memory());
         this.replies = new ReplyQueue(channel, pushFlow, this::releaseReplies);
-        this.sequencer = new ReadSequencer(frontEnd.node().reader()::watermark);
+        OutputBufferMonitor output =
+                new OutputBufferMonitor(
+                        channel, replies, pushFlow, options.buffers(), this::resumeSoon);
+        this.backPressure =
+                new BackPressure(options.buffers(), channel, replies, output, frontEnd.memory());
+        this.sequencer = new PipelinedReadSequencer(frontEnd.node().reader()::watermark);
+        this.barriers = new ReadBarrierGate(this, frontEnd.node(), sequencer::onRead);
         this.reads =
-                new ReadDispatcher(
+                new ReadRequestSubmitter(
                         options,
                         frontEnd.readers(),
                         sequencer,
                         channel,
                         replies,
+                        backPressure,
                         metrics,
                         completions.pacer());
-        this.backPressure = new BackPressure(options, channel, replies, frontEnd.memory());
-        this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
         this.recorder =
-                new CommandRecorder(
+                new CommandMetricsRecorder(
                         metrics,
                         frontEnd.slowLog(),
                         session,
                         () -> textOf(channel.remoteAddress()));
         this.handler = frontEnd.commands().handlerOf(this, frontEnd);
+        this.memory =
+                new ConnectionMemory(
+                        channel,
+                        frontEnd.memory(),
+                        usage,
+                        input,
+                        output,
+                        handler,
+                        this::resumeSoon);
     }
 
-    public Session session() {
+    public ClientSession session() {
         return session;
     }
 
-    public ClientAccess access() {
+    public ClientPermissions access() {
         return access;
     }
 
@@ -140,7 +165,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return handler;
     }
 
-    ReadDispatcher reads() {
+    ReadRequestSubmitter reads() {
         return reads;
     }
 
@@ -153,20 +178,43 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      * Runs a step on the event loop, and then resumes the requests and replies that were waiting.
      * May be called from any thread. The step never runs inline, and also runs after a disconnect.
      */
-    @Internal
     public void resumeAfter(Runnable step) {
         resumeAfter(/* heldBytes= */ 0, step);
     }
 
     /** Like {@link #resumeAfter(Runnable)}, for a step that holds memory until it has run. */
-    @Internal
     public void resumeAfter(int heldBytes, Runnable step) {
         completions.completed(new Step(this, heldBytes, step));
         completions.flush();
     }
 
+    private void onLoginRevoked() {
+        isLoginRevoked = true;
+        resumeSoon();
+    }
+
+    /** Ends the work of an outdated provisional login, before it delivers another result. */
+    void beforeCompletion() {
+        if (access.isProvisional()) {
+            if (frontEnd.access().distrustsProvisionalLogins()) {
+                handler.onUnconfirmedUsers();
+            } else {
+                access.reviewProvisionalLogin();
+            }
+        }
+        if (isLoginRevoked) {
+            isLoginRevoked = false;
+            handler.onChangedRights(/* isUserDeleted= */ false);
+        }
+    }
+
+    /** Resumes the requests and replies that were waiting, but never inline. */
+    public void resumeSoon() {
+        resumeAfter(() -> {});
+    }
+
     private record Step(ClientConnection connection, int heldBytes, Runnable action)
-            implements Completion {
+            implements EventLoopCompletion {
         @Override
         public void onEventLoop() {
             action.run();
@@ -181,12 +229,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return channel.alloc();
     }
 
-    public PushFlow pushFlow() {
+    public PushFlowControl pushFlow() {
         return pushFlow;
     }
 
     /** Returns true if the client has sent more than the current request. */
-    @Internal
     public boolean hasPendingInput() {
         return input.lengthBytes() > 0;
     }
@@ -209,9 +256,20 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      * @return a failure if the memory budget is exhausted, or else null
      */
     public @Nullable Failure takeMemory(long moreBytes, long neededBytes) {
-        return moreBytes <= MemoryBudget.ALWAYS_ALLOWED_BYTES || memory.tryTake(moreBytes)
+        return moreBytes <= MemoryBudget.ALWAYS_ALLOWED_BYTES ? null : take(moreBytes, neededBytes);
+    }
+
+    /** Returns a failure if a transaction of this size no longer fits the budget, or else null. */
+    public @Nullable Failure checkMemory(long transactionBytes) {
+        return transactionBytes <= MemoryBudget.ALWAYS_ALLOWED_BYTES
                 ? null
-                : new Failure.MemoryFull(neededBytes, memory.limitBytes());
+                : take(/* moreBytes= */ 0, transactionBytes);
+    }
+
+    private @Nullable Failure take(long moreBytes, long neededBytes) {
+        return usage.tryTake(moreBytes, neededBytes)
+                ? null
+                : new Failure.MemoryFull(neededBytes, usage.limitBytes());
     }
 
     /** Returns the client's address, or null after a disconnect. */
@@ -264,7 +322,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns the text to send for an error, which names the fence if this node is fenced. */
-    @Internal
     public String explained(String error) {
         return frontEnd.node().fence() == null ? error : ErrorReplies.onFencedNode(error);
     }
@@ -304,8 +361,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Batches the appends that this event loop iteration forwards to other nodes. */
     private void sendInOneRound() {
-        if (channel.eventLoop() instanceof SingleThreadEventLoop loop && SendRound.begin()) {
-            loop.executeAfterEventLoopIteration(SendRound::end);
+        if (channel.eventLoop() instanceof SingleThreadEventLoop loop
+                && PerThreadMessageBatch.begin()) {
+            loop.executeAfterEventLoopIteration(PerThreadMessageBatch::end);
         }
     }
 
@@ -316,28 +374,36 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      *     null
      * @return a failure if the read is rejected, or else null
      */
-    public @Nullable Failure read(KnownCommand command, Read request, @Nullable Appended hidden) {
+    public @Nullable Failure read(
+            CommandDescriptor command, ClientReadRequest request, @Nullable Appended hidden) {
         Node node = frontEnd.node();
         int partitionId = request.partitionIn(node);
-        Failure failure = ReadAdmission.failureOf(request, partitionId, node);
+        Failure failure = ReadAdmissionCheck.failureOf(request, partitionId, node);
         if (failure != null) {
             return failure;
         }
-        PendingRead read = new PendingRead(this, command, request, partitionId);
-        ReadAdmission.setVisibility(read, hidden, node);
+        PendingRead read =
+                new PendingRead(
+                        this, command, request, partitionId, hidden, barriers.guards(request));
         backPressure.onSubmitted(read.requestBytes());
         replies.add(read);
         reads.onRead(read);
-        if (read.isHeld()) {
-            node.readIndex(
-                    partitionId,
-                    (end, unknown) -> resumeAfter(() -> sequencer.release(read, end, unknown)));
-        }
+        barriers.onRead(read);
         return null;
     }
 
+    /** Returns the length of all input so far. */
+    long receivedBytes() {
+        return receivedBytes;
+    }
+
+    /** Returns the length of the input up to the end of the current request. */
+    long parsedBytes() {
+        return receivedBytes - input.lengthBytes();
+    }
+
     /** Reserves a position in the reply order for a reply that is not ready yet. */
-    public void add(EncodedReply reply) {
+    public void add(AsyncEncodedReply reply) {
         if (reply.mayBeOvertaken()) {
             replies.addOvertakable(reply);
         } else {
@@ -364,7 +430,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Returns true if appends must wait for an in-flight read that has no watermark. */
     public boolean hasUnboundedReads() {
-        return reads.hasUnboundedReads();
+        return reads.hasUnboundedReads() || barriers.hasHeldReads();
     }
 
     /** Returns true if an EGET is in flight. Appends with explicit event ids must then wait. */
@@ -391,7 +457,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     void onReadDone(PendingRead read) {
-        if (!read.isPartlySent()) {
+        int[] needed = read.takeNeededPartitions();
+        if (needed != null) {
+            barriers.awaitMore(read, needed, () -> runAgain(read));
+        } else if (!read.isPartlySent()) {
             backPressure.onDone(read.requestBytes());
             reads.onDone(read, read.heldBytes());
             onEncoded(read);
@@ -402,9 +471,17 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private void runAgain(PendingRead read) {
+        if (read.error() == null) {
+            reads.resubmit(read);
+        } else {
+            read.onEventLoop();
+        }
+    }
+
     /** Called when another thread has finished encoding a reply. */
-    public void onEncoded(EncodedReply reply) {
-        Frames encoded = reply.reply();
+    public void onEncoded(AsyncEncodedReply reply) {
+        RespBuffer encoded = reply.reply();
         String error = reply.error();
         if (error != null) {
             frontEnd.metrics().onError(error);
@@ -418,7 +495,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends pushes that contain {@code events} events, and takes ownership of their buffer. */
-    public void push(PushBlock pushes, int events) {
+    public void push(PendingPushMessages pushes, int events) {
         if (closed || closing) {
             pushes.discard();
         } else {
@@ -439,7 +516,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         releaseReplies();
     }
 
-    /** Resumes reads that have waited in the {@link CachedReadPacer}. */
+    /** Resumes reads that have waited in the {@link EventLoopReadLimiter}. */
     void onTurn() {
         try {
             releaseReplies();
@@ -502,6 +579,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
+        receivedBytes += bytes.readableBytes();
         metrics.onInput(bytes.readableBytes());
         session.onActive(System.nanoTime());
         if (closing) {
@@ -530,6 +608,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
             hasClientLeft = true;
+            memory.onInputEnded();
             handler.endWait();
             resume();
         }
@@ -644,14 +723,14 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             return false;
         }
         for (int i = 0; i < count; i++) {
-            replies.immediate(PingFrame.PONG);
+            replies.immediate(PingFastPath.PONG);
         }
         recorder.onPings(frontEnd.commands().ping(), count);
         return true;
     }
 
     /** Records the metrics of a command that has been answered. */
-    public void onAnswered(KnownCommand command) {
+    public void onAnswered(CommandDescriptor command) {
         recorder.onAnswered(command);
     }
 
@@ -667,12 +746,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Records the metrics of an append in a transaction. The slow log shows only the EXEC. */
-    public void onAppended(KnownCommand command, long sinceNanos) {
+    public void onAppended(CommandDescriptor command, long sinceNanos) {
         recorder.record(command, sinceNanos, /* failed= */ false, /* words= */ null);
     }
 
     /** Counts a command that was rejected before execution, or is unknown (null). */
-    public void onRejected(@Nullable KnownCommand command) {
+    public void onRejected(@Nullable CommandDescriptor command) {
         if (command == null) {
             metrics.onUnknownCommand();
         } else {
@@ -688,45 +767,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return backPressure.admitsRequest();
     }
 
-    /** Reports memory use to the budget, and closes the connection if that is exceeded. */
-    private void updateMemoryUsage() {
-        if (closed) {
-            return;
-        }
-        // Pushes have their own flow control, and subscriptions are rejected when memory is
-        // exhausted, so neither is a reason to close the connection.
-        long pushed = pushFlow.unsentBytes();
-        long output = unsent.lengthBytes() + replies.blockedBytes() + replies.streamedBytes();
-        long unread = Math.max(0, output - pushed);
-        long unfinished = input.heldBytes() + (handler.keepsRequest() ? requestBytes() : 0);
-        long otherBytes = backPressure.inFlightBytes() + pushed + handler.heldBytes();
-        // Likewise, the decoder rejects a request that does not fit. Its reservations omit a few
-        // kilobytes, so a request that just fits would otherwise close its connection.
-        long decoded = input.heldBytes() - input.lengthBytes();
-        if (memory.hold(unread + unfinished - decoded, otherBytes + decoded) && !closing) {
-            onMemoryExceeded(unread > unfinished);
-        } else {
-            unsent.watch();
-        }
-    }
-
-    /** Closes the connection, with an error reply only if the client is reading its replies. */
-    @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
-    private void onMemoryExceeded(boolean becauseOfReplies) {
-        LOG.debug(
-                "closing connection {}: client buffers have reached limits.memory_bytes",
-                session.id());
-        if (becauseOfReplies) {
-            channel.close();
-        } else {
-            handler.dropRequest();
-            replyError("ERR Protocol error: limits.memory_bytes is used up");
-            closing = true;
-            handler.endWait();
-            send();
-        }
-    }
-
     private void onProtocolError(ProtocolException problem) {
         String text = problem.reply();
         if (text != null) {
@@ -738,7 +778,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private void send() {
         replies.flush();
         metrics.onOutput(replies.takeOutputBytes());
-        updateMemoryUsage();
+        if (!closed) {
+            memory.update(backPressure.inFlightBytes(), pushFlow.unsentBytes());
+        }
         boolean finished = closing || (inputEnded && !backPressure.isStalled());
         if (finished && !closed && replies.isEmpty() && !handler.keepsRequest()) {
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);

@@ -3,7 +3,6 @@ package io.sierra.server.connection;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
@@ -16,9 +15,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.sierra.cluster.Node;
-import io.sierra.server.SierraServer;
-import io.sierra.server.access.Access;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControl;
 import io.sierra.server.info.ServerMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Accepts client connections and serves them from a node. */
+/**
+ * The server's TCP listener for clients: accepts their connections, and serves their Redis protocol
+ * (RESP) commands from the event store's node.
+ */
 public final class ClientListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientListener.class);
     private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
@@ -38,48 +38,46 @@ public final class ClientListener implements AutoCloseable {
     /** The listen backlog. The kernel caps it at its own limit. */
     private static final int BACKLOG = 4096;
 
-    private static final int SMALLEST_READ_BYTES = 256;
-    private static final int FIRST_READ_BYTES = 4096;
-    private static final int LARGEST_READ_BYTES = 64 << 10;
     private static final int SHUTDOWN_TIMEOUT_SECONDS = 5;
 
     private final EventLoopGroup eventLoops;
-    private final FrontEnd frontEnd;
+    private final ConnectionServices frontEnd;
     private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ConnectionAcceptor acceptor;
     private final Map<ChannelOption<?>, Object> connectionOptions;
     private final Channel serverChannel;
-    private final @Nullable TlsEntrance tls;
+    private final @Nullable TlsEndpoint tls;
     private final @Nullable Channel tlsChannel;
     private final ScheduledFuture<?> secondTimer;
 
-    /** Closes the server that a deprecated {@code start} method created for this listener. */
-    private @Nullable Runnable closeOwnedServer;
-
-    private ClientListener(FrontEnd frontEnd, @Nullable TlsEntrance tls) throws IOException {
+    private ClientListener(ConnectionServices frontEnd, @Nullable TlsEndpoint tls)
+            throws IOException {
         this.frontEnd = frontEnd;
         this.tls = tls;
         FrontEndOptions options = frontEnd.options();
-        Access access = frontEnd.access();
-        IoModel ioModel = IoModel.best();
+        AccessControl access = frontEnd.access();
+        NettyTransport ioModel = NettyTransport.best();
         warnOfMissingEpoll();
-        access.accounts().onChange(new PermissionChangeListener(frontEnd));
+        PermissionChangeListener permissions = new PermissionChangeListener(frontEnd);
+        access.accounts().onChange(permissions);
         eventLoops =
                 new MultiThreadIoEventLoopGroup(
-                        options.eventLoops(),
+                        options.listener().eventLoops(),
                         new DefaultThreadFactory("sierra-client"),
                         ioModel.handlers());
         ServerBootstrap bootstrap = bootstrap(ioModel, options);
         acceptor = new ConnectionAcceptor(frontEnd, clients, eventLoops);
         connectionOptions = bootstrap.config().childOptions();
         if (tls == null) {
-            serverChannel = bind(bootstrap, acceptor, options.clientAddress());
+            serverChannel = bind(bootstrap, acceptor, options.listener().address());
             tlsChannel = null;
         } else {
             ConnectionAcceptor encrypted = acceptor.with(tls.context());
             tlsChannel = bind(bootstrap, encrypted, tls.address());
             serverChannel =
-                    tls.isOnly() ? tlsChannel : bind(bootstrap, acceptor, options.clientAddress());
+                    tls.isOnly()
+                            ? tlsChannel
+                            : bind(bootstrap, acceptor, options.listener().address());
             tls.context().followFiles();
         }
         access.warnOfOpenDoor(localAddress().getAddress());
@@ -93,6 +91,7 @@ public final class ClientListener implements AutoCloseable {
                                 () -> {
                                     frontEnd.metrics().onSecond();
                                     frontEnd.commands().onSecond();
+                                    permissions.onSecond();
                                 },
                                 1,
                                 1,
@@ -101,8 +100,8 @@ public final class ClientListener implements AutoCloseable {
 
     /** Preloads Netty and its native transport. Meant to run in parallel with startup. */
     public static void prepare() {
-        IoModel.best();
-        ALLOCATOR.ioBuffer(FIRST_READ_BYTES).release();
+        NettyTransport.best();
+        ALLOCATOR.ioBuffer(BudgetedRecvAllocator.FIRST_READ_BYTES).release();
     }
 
     /**
@@ -115,13 +114,13 @@ public final class ClientListener implements AutoCloseable {
     public static ClientListener start(
             Node node,
             FrontEndOptions options,
-            Access access,
+            AccessControl access,
             ServerMetrics metrics,
             RequestHandler.Factory commands,
-            @Nullable TlsEntrance tls)
+            @Nullable TlsEndpoint tls)
             throws IOException {
         return new ClientListener(
-                FrontEnd.of(node, options, access, metrics, commands, ALLOCATOR), tls);
+                ConnectionServices.of(node, options, access, metrics, commands, ALLOCATOR), tls);
     }
 
     /** Returns the bound address, whose port is never 0. */
@@ -135,13 +134,13 @@ public final class ClientListener implements AutoCloseable {
         return channel == null ? null : (InetSocketAddress) channel.localAddress();
     }
 
-    public FrontEndStatus status() {
-        return new FrontEndStatus(
+    public ClientListenerStatus status() {
+        return new ClientListenerStatus(
                 frontEnd.metrics(),
-                frontEnd.options().maxConnections(),
+                frontEnd.options().listener().maxConnections(),
                 frontEnd.readers().queued(),
                 frontEnd.memory().heldBytes(),
-                frontEnd.options().memoryBytes(),
+                frontEnd.options().buffers().memoryBytes(),
                 tls == null ? null : tls.context());
     }
 
@@ -151,12 +150,7 @@ public final class ClientListener implements AutoCloseable {
      */
     @Override
     public void close() {
-        Runnable closeServer = closeOwnedServer;
-        if (closeServer != null) {
-            closeOwnedServer = null;
-            closeServer.run(); // calls this method again
-            return;
-        }
+
         serverChannel.close().awaitUninterruptibly();
         if (tls != null && tlsChannel != null) {
             tlsChannel.close().awaitUninterruptibly();
@@ -199,13 +193,17 @@ public final class ClientListener implements AutoCloseable {
     private void serve(Channel connection, List<ChannelHandler> codec) {
         connection.config().setOptions(connectionOptions);
         connection.pipeline().addLast(codec.toArray(ChannelHandler[]::new));
-        acceptor.takeOver(
-                connection, tls == null ? null : tls.refusalWithout(connection.remoteAddress()));
+        String refusal =
+                tls == null
+                        ? null
+                        : tls.refusalWithout(
+                                connection.remoteAddress(), localAddress().getAddress());
+        acceptor.takeOver(connection, refusal);
         connection.config().setAutoRead(true);
     }
 
     private static void warnOfMissingEpoll() {
-        String reason = IoModel.whyNoEpoll();
+        String reason = NettyTransport.whyNoEpoll();
         if (reason != null) {
             LOG.warn(
                     "epoll is unavailable, so the server uses nio, which needs more CPU time: {}",
@@ -213,7 +211,7 @@ public final class ClientListener implements AutoCloseable {
         }
     }
 
-    private ServerBootstrap bootstrap(IoModel ioModel, FrontEndOptions options) {
+    private ServerBootstrap bootstrap(NettyTransport ioModel, FrontEndOptions options) {
         ServerBootstrap bootstrap =
                 new ServerBootstrap()
                         .group(eventLoops)
@@ -226,12 +224,12 @@ public final class ClientListener implements AutoCloseable {
                         .childOption(
                                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                                 new WriteBufferWaterMark(
-                                        options.outputLowBytes(), options.outputHighBytes()))
+                                        options.buffers().outputLowBytes(),
+                                        options.buffers().outputHighBytes()))
                         .childOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,
-                                new AdaptiveRecvByteBufAllocator(
-                                        SMALLEST_READ_BYTES, FIRST_READ_BYTES, LARGEST_READ_BYTES));
-        new TcpKeepAlive(options.keepaliveSeconds()).applyTo(bootstrap, ioModel);
+                                new BudgetedRecvAllocator(frontEnd.memory()));
+        new TcpKeepAlive(options.listener().keepaliveSeconds()).applyTo(bootstrap, ioModel);
         return bootstrap;
     }
 
@@ -258,30 +256,5 @@ public final class ClientListener implements AutoCloseable {
         frontEnd.readers().close();
         frontEnd.memory().close();
         eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
-    }
-
-    /**
-     * @deprecated Use {@link SierraServer#start(Node, FrontEndOptions)}.
-     */
-    @Deprecated
-    public static ClientListener start(Node node, FrontEndOptions options) throws IOException {
-        return start(node, options, AccessOptions.OPEN, /* tls= */ null);
-    }
-
-    /**
-     * @deprecated Use {@link SierraServer#start(Node, FrontEndOptions, AccessOptions,
-     *     TlsEntrance)}.
-     */
-    @Deprecated
-    public static ClientListener start(
-            Node node,
-            FrontEndOptions options,
-            AccessOptions accessOptions,
-            @Nullable TlsEntrance tls)
-            throws IOException {
-        SierraServer server = SierraServer.start(node, options, accessOptions, tls);
-        ClientListener listener = server.listener();
-        listener.closeOwnedServer = server::close;
-        return listener;
     }
 }

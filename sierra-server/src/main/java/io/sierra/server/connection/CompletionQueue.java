@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes results from bucket and reader threads to one event loop. A single task drains the queue,
- * so a batch costs one wake-up, and one write per connection. The queue is unbounded because each
- * connection limits its in-flight requests.
+ * Passes the results of appends and reads from the storage writer threads and the reader threads to
+ * one Netty event loop. A single task drains the queue, so a batch costs one wake-up, and one write
+ * per connection. The queue is unbounded because each connection limits its in-flight requests.
  */
 public final class CompletionQueue implements AppendSink {
     private static final Logger LOG = LoggerFactory.getLogger(CompletionQueue.class);
@@ -30,21 +30,21 @@ public final class CompletionQueue implements AppendSink {
 
     private final EventExecutor eventLoop;
     private final MemoryBudget memory;
-    private final MpscUnboundedAtomicArrayQueue<Completion> queue =
+    private final MpscUnboundedAtomicArrayQueue<EventLoopCompletion> queue =
             new MpscUnboundedAtomicArrayQueue<>(CHUNK_LENGTH);
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final List<ClientConnection> touched = new ArrayList<>();
 
-    private final CachedReadPacer pacer;
+    private final EventLoopReadLimiter pacer;
 
     CompletionQueue(EventExecutor eventLoop, MemoryBudget memory) {
         this.eventLoop = eventLoop;
         this.memory = memory;
-        this.pacer = new CachedReadPacer(eventLoop);
+        this.pacer = new EventLoopReadLimiter(eventLoop);
     }
 
     /** Returns the pacer of this queue's event loop. */
-    CachedReadPacer pacer() {
+    EventLoopReadLimiter pacer() {
         return pacer;
     }
 
@@ -67,7 +67,7 @@ public final class CompletionQueue implements AppendSink {
     }
 
     /** Enqueues the result of a read or subscription. {@link #flush} wakes the event loop. */
-    public void completed(Completion completion) {
+    public void completed(EventLoopCompletion completion) {
         int counted = countedBytes(completion);
         if (counted > 0) {
             memory.addQueuedBytes(counted);
@@ -75,7 +75,7 @@ public final class CompletionQueue implements AppendSink {
         queue.offer(completion);
     }
 
-    private static int countedBytes(Completion completion) {
+    private static int countedBytes(EventLoopCompletion completion) {
         int heldBytes = completion.heldBytes();
         return heldBytes < COUNTED_BYTES ? 0 : heldBytes;
     }
@@ -99,7 +99,7 @@ public final class CompletionQueue implements AppendSink {
     private void drain() {
         drainScheduled.set(false);
         long takenBytes = 0;
-        Completion completion = queue.poll();
+        EventLoopCompletion completion = queue.poll();
         for (int drained = 1; completion != null; drained++) {
             takenBytes += countedBytes(completion);
             onCompletion(completion);
@@ -119,9 +119,10 @@ public final class CompletionQueue implements AppendSink {
     }
 
     /** Processes one result. An exception closes only that result's connection. */
-    private void onCompletion(Completion completion) {
+    private void onCompletion(EventLoopCompletion completion) {
         ClientConnection connection = completion.connection();
         try {
+            connection.beforeCompletion();
             completion.onEventLoop();
         } catch (RuntimeException | OutOfMemoryError e) {
             connection.closeSoon(e);

@@ -8,8 +8,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.util.concurrent.EventExecutor;
-import io.sierra.protocol.internal.ErrorKinds;
-import io.sierra.server.info.LoopMetrics;
+import io.sierra.protocol.reply.ErrorReplyClassifier;
+import io.sierra.server.info.EventLoopMetrics;
 import io.sierra.server.tls.TlsContext;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
@@ -18,23 +18,23 @@ import org.jspecify.annotations.Nullable;
 /** Creates a {@link ClientConnection} for each socket, up to the connection limit. */
 final class ConnectionAcceptor extends ChannelInitializer<Channel> {
 
-    private final FrontEnd frontEnd;
+    private final ConnectionServices frontEnd;
     private final ChannelGroup clients;
     private final IdentityHashMap<EventExecutor, EventLoopContext> loops;
     private final @Nullable TlsContext tls;
 
     ConnectionAcceptor(
-            FrontEnd frontEnd, ChannelGroup clients, Iterable<EventExecutor> eventLoops) {
+            ConnectionServices frontEnd, ChannelGroup clients, Iterable<EventExecutor> eventLoops) {
         this(frontEnd, clients, new IdentityHashMap<>(), /* tls= */ null);
         for (EventExecutor eventLoop : eventLoops) {
-            LoopMetrics metrics = frontEnd.metrics().loop(loops.size());
+            EventLoopMetrics metrics = frontEnd.metrics().loop(loops.size());
             CompletionQueue completions = new CompletionQueue(eventLoop, frontEnd.memory());
             loops.put(eventLoop, new EventLoopContext(completions, metrics));
         }
     }
 
     private ConnectionAcceptor(
-            FrontEnd frontEnd,
+            ConnectionServices frontEnd,
             ChannelGroup clients,
             IdentityHashMap<EventExecutor, EventLoopContext> loops,
             @Nullable TlsContext tls) {
@@ -52,9 +52,10 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failure to close needs no handling
     protected void initChannel(Channel channel) {
-        if (!frontEnd.metrics().tryConnect(frontEnd.options().maxConnections())) {
+        if (!frontEnd.metrics().tryConnect(frontEnd.options().listener().maxConnections())) {
             if (tls == null) {
-                channel.pipeline().addLast(new RejectionHandler(ErrorKinds.TOO_MANY_CLIENTS));
+                channel.pipeline()
+                        .addLast(new RejectionHandler(ErrorReplyClassifier.TOO_MANY_CLIENTS));
             } else {
                 channel.close(); // an error reply would need a TLS handshake first
             }
@@ -74,7 +75,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
                 .addLast(new ClientConnection(frontEnd, channel, loop.completions, loop.metrics));
     }
 
-    private record EventLoopContext(CompletionQueue completions, LoopMetrics metrics) {}
+    private record EventLoopContext(CompletionQueue completions, EventLoopMetrics metrics) {}
 
     /** Serves an adopted connection, or rejects it with {@code refusal} if that is not null. */
     void takeOver(Channel channel, @Nullable String refusal) {

@@ -1,25 +1,49 @@
 package io.sierra.server.connection;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.internal.StateBudget;
-import io.sierra.server.resp.RequestMemory;
+import io.sierra.server.resp.RequestMemoryBudget;
+import io.sierra.server.state.StateMemoryBudget;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * The memory limit that all connections share, for partial requests, unsent replies and pushes,
  * in-flight appends, and channel names. Per-connection limits alone cannot bound the memory of
- * thousands of connections. Memory that the {@link StateBudget} holds counts against the same
+ * thousands of connections. Memory that the {@link StateMemoryBudget} holds counts against the same
  * limit.
  *
- * <p>When the budget is exhausted, requests that need more memory are rejected, and connections
- * whose unsent replies keep growing are closed. Small requests are exempt, so that operators can
- * still query the server's status.
+ * <p>The more a client asks for, the sooner it is paused or rejected, so that the clients that
+ * cause an overload leave memory for the others. See {@link Level}.
  */
 public final class MemoryBudget {
     /** Memory that a connection may always use: enough for an ordinary command and its reply. */
     static final int ALWAYS_ALLOWED_BYTES = 16 << 10;
+
+    /** A request, transaction or pipeline above this size is large. */
+    static final int LARGE_BYTES = 256 << 10;
+
+    /** The levels of memory use, each with what happens above it. */
+    private enum Level {
+        /** No optional work starts. Below it, one request or reply may use the whole budget. */
+        BUSY(1),
+        /** Large pipelines pause, and replies and pushes are sent in smaller pieces. */
+        LOW(4),
+        /** Large requests are rejected, and connections with unread replies pause. */
+        SHORT(6),
+        /** Reads with long replies are rejected, and small pipelines pause. */
+        NEARLY_FULL(7),
+        /** Only requests of at most {@link #ALWAYS_ALLOWED_BYTES} run, one at a time. */
+        FULL(8),
+        /** Memory that could not be refused is freed by closing connections. */
+        OVERDRAWN(10);
+
+        private final int eighths;
+
+        Level(int eighths) {
+            this.eighths = eighths;
+        }
+    }
 
     /** Metadata and payloads of at least this size are streamed from storage instead of copied. */
     private static final int STREAMING_THRESHOLD_BYTES = 1 << 20;
@@ -32,13 +56,21 @@ public final class MemoryBudget {
     private static final long PAUSE_NANOS = 50_000;
 
     private final long limitBytes;
-    private final StateBudget state;
+    private final StateMemoryBudget state;
     private final AtomicLong held = new AtomicLong();
 
     /** Bytes of replies and pushes that are queued for an event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    MemoryBudget(long limitBytes, StateBudget state) {
+    /** The part of {@link #held} that waits for stalled clients. */
+    private final AtomicLong stalledBytes = new AtomicLong();
+
+    /** The connections that hold memory for a large request. */
+    private final AtomicInteger largeSenders = new AtomicInteger();
+
+    private final AtomicLong rejections = new AtomicLong();
+
+    MemoryBudget(long limitBytes, StateMemoryBudget state) {
         this.limitBytes = limitBytes;
         this.state = state;
     }
@@ -52,21 +84,82 @@ public final class MemoryBudget {
         return limitBytes - Math.min(state.usedBytes(), state.limitBytes());
     }
 
-    public boolean isExceeded() {
-        return held.get() > connectionLimitBytes();
+    private long bytesAt(Level level) {
+        return connectionLimitBytes() * level.eighths / 8;
+    }
+
+    private boolean isAbove(Level level) {
+        return held.get() > bytesAt(level);
     }
 
     /** Returns true if over half the budget is used, so that deferrable work should wait. */
     boolean isLow() {
-        return held.get() > connectionLimitBytes() / 2;
+        return isAbove(Level.LOW);
+    }
+
+    /** Returns true if a connection with unread replies must not ask for more. */
+    boolean isShort() {
+        return isAbove(Level.SHORT);
+    }
+
+    /** Returns true if the remaining memory is reserved for small requests. */
+    public boolean isNearlyFull() {
+        return isAbove(Level.NEARLY_FULL);
+    }
+
+    boolean isOverdrawn() {
+        return isAbove(Level.OVERDRAWN);
     }
 
     /**
      * Returns true if optional work may hold more memory, which is within an eighth of the budget.
      */
-    @Internal
     public boolean hasSpare(long lengthBytes) {
-        return held.get() + lengthBytes <= connectionLimitBytes() / 8;
+        return held.get() + lengthBytes <= bytesAt(Level.BUSY);
+    }
+
+    /** Returns true if a connection with this much in flight may start another request. */
+    boolean admitsPipeline(long inFlightBytes) {
+        if (inFlightBytes > LARGE_BYTES) {
+            return !isLow();
+        }
+        if (inFlightBytes > ALWAYS_ALLOWED_BYTES) {
+            return !isNearlyFull();
+        }
+        return inFlightBytes == 0 || !isAbove(Level.FULL);
+    }
+
+    /** Returns the memory for replies that are read ahead of the client. May be negative. */
+    long readAheadBytes() {
+        return bytesAt(Level.SHORT) - held.get() - queuedBytes.get();
+    }
+
+    /** Returns true if an encoded reply may be sent. Otherwise its read must be rejected. */
+    boolean admitsReply(long lengthBytes) {
+        if (lengthBytes <= ALWAYS_ALLOWED_BYTES) {
+            return true;
+        }
+        long used = held.get() + queuedBytes.get();
+        if (used <= bytesAt(Level.BUSY) || used + lengthBytes <= bytesAt(Level.NEARLY_FULL)) {
+            return true;
+        }
+        rejections.incrementAndGet();
+        return false;
+    }
+
+    /** Returns the number of requests that have been rejected because others held the memory. */
+    long rejections() {
+        return rejections.get();
+    }
+
+    /** Adds memory that waits for a stalled client. Negative when it no longer does. */
+    void addStalledBytes(long lengthBytes) {
+        stalledBytes.addAndGet(lengthBytes);
+    }
+
+    /** Returns true if stalled clients together hold enough memory to matter. */
+    boolean hasMuchStalled() {
+        return stalledBytes.get() > bytesAt(Level.BUSY);
     }
 
     /** Returns the size from which metadata and payloads are streamed instead of copied. */
@@ -107,9 +200,9 @@ public final class MemoryBudget {
         return new ConnectionUsage();
     }
 
-    private boolean tryTake(long lengthBytes) {
+    private boolean tryTake(long lengthBytes, Level level) {
         long now = held.get();
-        while (now + lengthBytes <= connectionLimitBytes()) {
+        while (now + lengthBytes <= bytesAt(level)) {
             if (held.compareAndSet(now, now + lengthBytes)) {
                 return true;
             }
@@ -119,41 +212,47 @@ public final class MemoryBudget {
     }
 
     /** One connection's usage of the budget. Confined to the connection's event loop. */
-    final class ConnectionUsage implements RequestMemory {
-        private long client;
-        private long other;
+    final class ConnectionUsage implements RequestMemoryBudget {
+        private long ownBytes;
+        private boolean isLargeSender;
 
-        /**
-         * Updates the connection's usage, and returns true if the connection must be closed.
-         *
-         * @param clientBytes memory that only the client can free, by finishing a request or
-         *     reading
-         * @param otherBytes memory that the server frees by itself, or that has its own bound
-         */
-        boolean hold(long clientBytes, long otherBytes) {
-            long change = clientBytes + otherBytes - client - other;
-            boolean asksForMore = clientBytes > client && clientBytes > ALWAYS_ALLOWED_BYTES;
-            client = clientBytes;
-            other = otherBytes;
-            long now = change == 0 ? held.get() : held.addAndGet(change);
-            return asksForMore && now > connectionLimitBytes();
+        /** Reports all memory that the connection holds, which replaces its reservations. */
+        void hold(long lengthBytes) {
+            if (lengthBytes != ownBytes) {
+                held.addAndGet(lengthBytes - ownBytes);
+                ownBytes = lengthBytes;
+            }
+            if (isLargeSender && lengthBytes <= ALWAYS_ALLOWED_BYTES) {
+                isLargeSender = false;
+                largeSenders.decrementAndGet();
+            }
         }
 
         /** Reserves memory until the next {@link #hold} reports the actual usage. */
         @Override
-        public boolean tryTake(long lengthBytes) {
-            boolean isTaken = MemoryBudget.this.tryTake(lengthBytes);
-            client += isTaken ? lengthBytes : 0;
-            return isTaken;
+        public boolean tryTake(long moreBytes, long requestBytes) {
+            // The only large request has not caused the overload, which may come from slow readers.
+            boolean isAlone =
+                    held.get() - ownBytes <= bytesAt(Level.BUSY)
+                            || largeSenders.get() == (isLargeSender ? 1 : 0);
+            Level level = requestBytes > LARGE_BYTES && !isAlone ? Level.SHORT : Level.FULL;
+            if (MemoryBudget.this.tryTake(moreBytes, level)) {
+                ownBytes += moreBytes;
+                if (requestBytes > LARGE_BYTES && !isLargeSender) {
+                    isLargeSender = true;
+                    largeSenders.incrementAndGet();
+                }
+                return true;
+            }
+            if (requestBytes <= limitBytes) {
+                rejections.incrementAndGet();
+            }
+            return false;
         }
 
         @Override
         public long limitBytes() {
             return limitBytes;
-        }
-
-        void release() {
-            hold(0, 0);
         }
     }
 }

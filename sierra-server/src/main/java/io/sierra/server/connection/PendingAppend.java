@@ -14,14 +14,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An in-flight append, which is also the placeholder for its reply in the reply queue. */
-public class PendingAppend extends AppendRequest implements PendingReply, Completion {
+public class PendingAppend extends AppendRequest implements PendingReply, EventLoopCompletion {
     /** Estimated memory overhead of an in-flight event, excluding its name and data. */
     private static final int EVENT_BYTES = 400;
 
     private final Command.Write command;
-    private final AppendReply reply;
+    private final AppendReplyFormat reply;
     private final ClientConnection connection;
-    private final KnownCommand knownCommand;
+    private final CommandDescriptor knownCommand;
     private final RespVersion version;
     private final long startNanos;
     private final long lengthBytes;
@@ -32,22 +32,17 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     private @Nullable AppendResult result;
 
     /** Written before the completion is queued, if the result is an event id conflict. */
-    private @Nullable IdConflictExplanation explanation;
+    private @Nullable EventIdConflictExplanation explanation;
 
     private boolean done;
     private int blockedBytes;
 
-    /** Creates the append for the connection's current command, with the default reply format. */
-    public PendingAppend(
-            Command.Write command, ClientConnection connection, KnownCommand knownCommand) {
-        this(command, AppendReply.OF_EVENTS, connection, knownCommand);
-    }
-
+    /** Creates the append for the connection's current command. */
     public PendingAppend(
             Command.Write command,
-            AppendReply reply,
+            AppendReplyFormat reply,
             ClientConnection connection,
-            KnownCommand knownCommand) {
+            CommandDescriptor knownCommand) {
         super(command.partitionKey(), command.events(), command.checks(), connection.completions());
         this.command = command;
         this.reply = reply;
@@ -78,7 +73,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     /** Finds out what differs from the stored event. Blocks. */
     final void explain(Failure.EventIdConflict conflict) {
         try {
-            explanation = IdConflictExplanation.find(conflict, command, connection.node());
+            explanation = EventIdConflictExplanation.find(conflict, command, connection.node());
         } catch (IOException _) {
             // The error is correct without the explanation.
         }
@@ -105,7 +100,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return connection;
     }
 
-    final KnownCommand knownCommand() {
+    final CommandDescriptor knownCommand() {
         return knownCommand;
     }
 
@@ -176,21 +171,5 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
             length += (long) event.name().length + event.payload().length + event.metadata().length;
         }
         return length;
-    }
-
-    /**
-     * @deprecated Use {@link #reportsIdConflictLast}.
-     */
-    @Deprecated
-    public final boolean judgesIdsLast() {
-        return reportsIdConflictLast;
-    }
-
-    /**
-     * @deprecated Use {@link #partitionKey}, {@link #events} and {@link #checks}.
-     */
-    @Deprecated
-    public final Command.Write command() {
-        return command;
     }
 }

@@ -7,11 +7,13 @@ import java.util.function.Consumer;
 /**
  * Closes the connections that have a subscription or transaction when their user's permissions
  * change, because that work was authorized under the old permissions. Other connections stay open.
+ * Also ends subscriptions and blocked reads while the node may have missed such a change, and
+ * reviews the provisional logins of clients that send no request.
  */
 final class PermissionChangeListener implements Consumer<Set<Account>> {
-    private final FrontEnd frontEnd;
+    private final ConnectionServices frontEnd;
 
-    PermissionChangeListener(FrontEnd frontEnd) {
+    PermissionChangeListener(ConnectionServices frontEnd) {
         this.frontEnd = frontEnd;
     }
 
@@ -19,8 +21,26 @@ final class PermissionChangeListener implements Consumer<Set<Account>> {
     public void accept(Set<Account> changed) {
         for (ClientConnection client : frontEnd.connections().values()) {
             if (client.access().concerns(changed)) {
-                client.eventLoop().execute(() -> onChange(client));
+                // The queue that also carries events, so that no later event overtakes the notice.
+                client.resumeAfter(() -> onChange(client));
             }
+        }
+    }
+
+    void onSecond() {
+        boolean isConfirmed = frontEnd.access().areUsersConfirmed();
+        for (ClientConnection client : frontEnd.connections().values()) {
+            if (!isConfirmed) {
+                client.resumeAfter(() -> endWorkIfUnconfirmed(client));
+            } else if (client.access().needsReview()) {
+                client.resumeAfter(client.access()::reviewProvisionalLogin);
+            }
+        }
+    }
+
+    private void endWorkIfUnconfirmed(ClientConnection client) {
+        if (!frontEnd.access().areUsersConfirmed()) {
+            client.handler().onUnconfirmedUsers();
         }
     }
 

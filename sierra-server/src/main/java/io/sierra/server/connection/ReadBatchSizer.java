@@ -1,10 +1,11 @@
 package io.sierra.server.connection;
 
 /**
- * Chooses the batch size of one reader thread, and whether to prefetch. After a prefetch that hit
- * the disk, the thread temporarily takes only its fair share of the queue and stops prefetching, so
- * that disk reads run in parallel on all threads. Where a prefetch itself reads concurrently,
- * {@link ReaderPool} continues to prefetch. Not thread-safe.
+ * Chooses how many queued read requests one thread of the {@link ReaderPool} takes at a time, and
+ * whether it prefetches their data. Batches pay off only for cached data. After a prefetch that hit
+ * the disk, the thread therefore temporarily takes only its fair share of the queue and stops
+ * prefetching, so that disk reads run in parallel on all threads. Where a prefetch itself reads
+ * concurrently, the pool continues to prefetch. Not thread-safe.
  */
 final class ReadBatchSizer {
     /** The minimum batch size, about 50 microseconds of work, even if other threads are idle. */

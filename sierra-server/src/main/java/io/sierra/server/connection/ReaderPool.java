@@ -3,8 +3,8 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.sierra.cluster.Node;
-import io.sierra.storage.io.SlowPages;
-import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.io.PagePreloader;
+import io.sierra.storage.read.ReaderPoolGuard;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -26,29 +26,34 @@ final class ReaderPool implements AutoCloseable {
     /** Maximum time for which results are delayed while the rest of their batch executes. */
     private static final long MAX_HELD_NANOS = 50_000;
 
-    private final ReadExecutor executor;
+    private final ReadRequestExecutor executor;
     private final SlowReadExecutor slowReads;
     private final MemoryBudget memory;
-    private final ReadQueue<PendingRead> queue;
+    private final ReadRequestQueue<PendingRead> queue;
 
     ReaderPool(
             Node node, FrontEndOptions options, ByteBufAllocator allocator, MemoryBudget memory) {
-        this.executor = new ReadExecutor(node, node.reader().nearby(), options, allocator, memory);
+        this.executor =
+                new ReadRequestExecutor(node, node.reader().nearby(), options, allocator, memory);
         this.slowReads =
                 new SlowReadExecutor(
-                        options.readerQueueLength(),
-                        new ReadExecutor(node, node.reader(), options, allocator, memory),
+                        options.reads().queueLength(),
+                        new ReadRequestExecutor(node, node.reader(), options, allocator, memory),
                         memory);
         this.memory = memory;
-        this.queue = new ReadQueue<>(options.readerQueueLength(), options.readerThreads());
+        this.queue =
+                new ReadRequestQueue<>(options.reads().queueLength(), options.reads().threads());
         // Use Netty's thread class, because only those threads get a buffer pool cache.
         var factory = new DefaultThreadFactory("sierra-reader", true);
-        for (int i = 0; i < options.readerThreads(); i++) {
-            factory.newThread(() -> SharedThreads.run(this::run)).start();
+        for (int i = 0; i < options.reads().threads(); i++) {
+            factory.newThread(() -> ReaderPoolGuard.run(this::run)).start();
         }
     }
 
-    /** Executes a read on the calling thread. Only for reads with {@link Read#needsNoReader}. */
+    /**
+     * Executes a read on the calling thread. Only for reads with {@link
+     * ClientReadRequest#needsNoReader}.
+     */
     void answer(PendingRead read) {
         var _ = executor.execute(read);
     }
@@ -86,14 +91,15 @@ final class ReaderPool implements AutoCloseable {
 
     private void run() {
         List<PendingRead> batch = new ArrayList<>(ReadBatchSizer.MAX_BATCH);
-        ReadExecutor.Prefetcher prefetcher = executor.prefetcher();
+        ReadRequestExecutor.Prefetcher prefetcher = executor.prefetcher();
         ReadBatchSizer sizer = new ReadBatchSizer();
         while (true) {
             queue.take(sizer.minBatch(), ReadBatchSizer.MAX_BATCH, batch);
             if (batch.isEmpty()) {
                 return;
             }
-            if (sizer.begin(batch.size()) || (batch.size() > 1 && SlowPages.readsConcurrently())) {
+            if (sizer.begin(batch.size())
+                    || (batch.size() > 1 && PagePreloader.readsConcurrently())) {
                 long start = System.nanoTime();
                 prefetcher.prefetch(batch);
                 sizer.onFetched(batch.size(), System.nanoTime() - start);

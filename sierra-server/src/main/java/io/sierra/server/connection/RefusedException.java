@@ -11,7 +11,7 @@ public final class RefusedException extends RuntimeException {
 
     /**
      * Creates a rejection with the given error text, which starts with the error code. Pass any
-     * argument of unlimited length through {@code Excerpt.of} before the text quotes it.
+     * argument of unlimited length through {@code TextExcerpt.of} before the text quotes it.
      */
     public RefusedException(String text) {
         // A rejection is expected and only reported to the client, so omit the stack trace.

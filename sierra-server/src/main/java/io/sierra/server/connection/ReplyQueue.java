@@ -2,7 +2,7 @@ package io.sierra.server.connection;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -25,7 +25,7 @@ public final class ReplyQueue {
     private static final int COPY_LIMIT_BYTES = 8 << 10;
 
     private final Channel channel;
-    private final PushFlow pushFlow;
+    private final PushFlowControl pushFlow;
     private final ChunkedReplyWriter chunkedWriter;
     private ArrayDeque<PendingReply> waiting = new ArrayDeque<>();
 
@@ -45,12 +45,13 @@ public final class ReplyQueue {
 
     private int tailCountedBytes;
     private long outputBytes;
+    private long takenOutputBytes;
 
     /** Flow control bytes charged for the pushes in {@link #output}. */
     private int pushedBytes;
 
     /** Creates the queue. {@code onStreamed} is called when a streamed reply has been sent. */
-    ReplyQueue(Channel channel, PushFlow pushFlow, Runnable onStreamed) {
+    ReplyQueue(Channel channel, PushFlowControl pushFlow, Runnable onStreamed) {
         this.channel = channel;
         this.pushFlow = pushFlow;
         this.chunkedWriter = new ChunkedReplyWriter(channel, pushFlow, onStreamed);
@@ -90,7 +91,13 @@ public final class ReplyQueue {
     long takeOutputBytes() {
         long bytes = outputBytes;
         outputBytes = 0;
+        takenOutputBytes += bytes;
         return bytes;
+    }
+
+    /** Returns all bytes that have been written to the channel. */
+    long writtenBytes() {
+        return takenOutputBytes + outputBytes - chunkedWriter.remainingBytes();
     }
 
     void add(PendingReply reply) {
@@ -170,7 +177,7 @@ public final class ReplyQueue {
     }
 
     /** Writes an encoded reply and takes ownership of it. */
-    void frames(Frames encoded) {
+    void frames(RespBuffer encoded) {
         if (encoded.hasLongValues()) {
             sendInChunks(encoded, () -> {});
         } else {
@@ -189,7 +196,7 @@ public final class ReplyQueue {
      *
      * @param whenWritten called when the socket has accepted the piece, or is closed
      */
-    void piece(Frames piece, int gapIndex, PendingReply rest, Runnable whenWritten) {
+    void piece(RespBuffer piece, int gapIndex, PendingReply rest, Runnable whenWritten) {
         ByteBuf bytes = piece.bytes();
         int afterGapBytes = bytes.writerIndex() - gapIndex;
         if (afterGapBytes > 0) {
@@ -218,7 +225,7 @@ public final class ReplyQueue {
     }
 
     /** Counts the memory of an encoded reply until it has been written. */
-    void onEncoded(Frames encoded) {
+    void onEncoded(RespBuffer encoded) {
         blockedBytes += encoded.heldBytes();
     }
 
@@ -227,7 +234,7 @@ public final class ReplyQueue {
      * so the reply to an append precedes the push of its event. They overtake only a blocking read,
      * which is always last in the queue.
      */
-    void push(PushBlock pushes) {
+    void push(PendingPushMessages pushes) {
         PendingReply last = mayOvertakeLast() ? waiting.pollLast() : null;
         if (isEmpty()) {
             writePush(pushes);
@@ -245,7 +252,7 @@ public final class ReplyQueue {
         return overtakable != null && waiting.peekLast() == overtakable;
     }
 
-    void writePush(PushBlock pushes) {
+    void writePush(PendingPushMessages pushes) {
         int heldBytes = pushes.heldBytes();
         if (pushes.frames().hasLongValues()) {
             sendInChunks(pushes.frames(), () -> pushFlow.onSentOrDiscarded(heldBytes));
@@ -263,7 +270,7 @@ public final class ReplyQueue {
         }
     }
 
-    private void sendInChunks(Frames encoded, Runnable whenWritten) {
+    private void sendInChunks(RespBuffer encoded, Runnable whenWritten) {
         writeOutput();
         outputBytes += encoded.lengthBytes();
         chunkedWriter.send(encoded, whenWritten);

@@ -11,10 +11,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A parsed and validated client request. Transactions, authorization and reply ordering deal only
- * with these four kinds of request, never with individual commands.
+ * A parsed and validated client request, of one of four kinds: an action on the event loop, an
+ * append, a read, or the start of a subscription or blocking read. Transactions, authorization and
+ * reply ordering deal only with these kinds, never with individual commands.
  */
-public sealed interface Request permits Request.Now, Request.Append, Request.Follow, Read {
+public sealed interface Request
+        permits Request.Now, Request.Append, Request.Follow, ClientReadRequest {
     /** Returns the ids of the request's streams, as {@code COMMAND GETKEYS} reports them. */
     default List<StreamId> streams() {
         return List.of();
@@ -33,10 +35,10 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
     }
 
     /** An atomic append. Within a transaction, it may consist of only a version check. */
-    record Append(Command.Write write, AppendReply reply) implements Request {
+    record Append(Command.Write write, AppendReplyFormat reply) implements Request {
         /** Creates an append with the reply format of EAPPEND and EMAPPEND. */
         public Append(Command.Write write) {
-            this(write, AppendReply.OF_EVENTS);
+            this(write, AppendReplyFormat.OF_EVENTS);
         }
 
         @Override
@@ -52,8 +54,20 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
      * A request that acts as a pipeline barrier, such as a subscription or blocking read. It starts
      * after the connection's earlier appends and reads, and resolves LATEST at that point.
      *
+     * @param isConsumer whether the request delivers events
      * @param latest the partitions that are read from LATEST
      */
-    record Follow(List<StreamId> streams, Supplier<IntStream> latest, Runnable begin)
-            implements Request {}
+    record Follow(
+            List<StreamId> streams, boolean isConsumer, Supplier<IntStream> latest, Runnable begin)
+            implements Request {
+        /** Creates a request that delivers no events. */
+        public Follow(List<StreamId> streams, Runnable begin) {
+            this(streams, /* isConsumer= */ false, IntStream::empty, begin);
+        }
+
+        public static Follow ofConsumer(
+                List<StreamId> streams, Supplier<IntStream> latest, Runnable begin) {
+            return new Follow(streams, /* isConsumer= */ true, latest, begin);
+        }
+    }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Executes the requests of one client and holds the state that outlives them, such as
  * subscriptions. Confined to the client's event loop.
  */
-public interface RequestHandler {
+public interface RequestHandler extends CommandMemory {
     /** Executes a request, submits it to another thread, or defers it. */
     void handle(Arguments request);
 
@@ -18,16 +18,10 @@ public interface RequestHandler {
     /** Tries to resume the blocking request, and returns true if it made progress. */
     boolean retry();
 
-    /** Returns true if a request is deferred and has no placeholder in the reply queue yet. */
-    boolean keepsRequest();
-
     /** Returns true if another thread is still executing the deferred request. */
     default boolean isWorking() {
         return false;
     }
-
-    /** Discards the deferred request, and returns true if there was one. */
-    boolean dropRequest();
 
     /** Makes a blocked read reply now with the events that are available. */
     void endWait();
@@ -35,20 +29,20 @@ public interface RequestHandler {
     /** Returns true if the connection may answer PING with PONG without calling this handler. */
     boolean answersPings();
 
-    /** Returns the approximate memory used by the client's state, in bytes. */
-    long heldBytes();
-
     /** Ends all subscriptions and waiting requests, sending {@code reason} unless it is null. */
     void end(@Nullable Failure reason);
 
     /** Disconnects if the user was deleted, or has work that the old permissions authorized. */
     void onChangedRights(boolean isUserDeleted);
 
+    /** Ends the subscriptions and blocked reads, whose user may have lost the permission. */
+    void onUnconfirmedUsers();
+
     interface Factory {
-        RequestHandler handlerOf(ClientConnection connection, FrontEnd frontEnd);
+        RequestHandler handlerOf(ClientConnection connection, ConnectionServices frontEnd);
 
         /** Returns the PING command, which connections answer on a fast path. */
-        KnownCommand ping();
+        CommandDescriptor ping();
 
         /** Called every second by one thread. */
         void onSecond();

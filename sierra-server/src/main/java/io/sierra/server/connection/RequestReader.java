@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ProtocolException;
 import io.sierra.server.resp.RequestDecoder;
-import io.sierra.server.resp.RequestMemory;
+import io.sierra.server.resp.RequestMemoryBudget;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
@@ -19,27 +19,35 @@ final class RequestReader {
     /** True if the next buffered byte starts a new request. */
     private boolean betweenRequests = true;
 
-    RequestReader(ByteBufAllocator allocator, RespLimits limits, RequestMemory memory) {
+    /** The next request after {@link #rejectRest}, until it is taken. */
+    private @Nullable Arguments rejectedRest;
+
+    private long receivedBytes;
+
+    RequestReader(ByteBufAllocator allocator, RespLimits limits, RequestMemoryBudget memory) {
         this.buffer = new InputBuffer(allocator);
         this.decoder = new RequestDecoder(limits, memory);
     }
 
     /** Appends {@code bytes} and takes ownership of them. */
     void add(ByteBuf bytes) {
+        receivedBytes += bytes.readableBytes();
         buffer.add(bytes);
     }
 
     /** Consumes up to {@code limit} consecutive PINGs, and returns their number. */
     int takePings(int limit) {
         ByteBuf bytes = buffer.bytes();
-        return bytes != null && betweenRequests ? PingFrame.take(bytes, limit) : 0;
+        return bytes != null && betweenRequests ? PingFastPath.take(bytes, limit) : 0;
     }
 
     /** Returns the next request, or null if it has not fully arrived. */
     @Nullable Arguments take() throws ProtocolException {
         ByteBuf bytes = buffer.bytes();
         if (bytes == null || !bytes.isReadable()) {
-            return null;
+            Arguments rejected = rejectedRest;
+            rejectedRest = null;
+            return rejected;
         }
         Arguments request = decoder.decode(bytes);
         betweenRequests = request != null;
@@ -55,9 +63,30 @@ final class RequestReader {
         return buffer.lengthBytes() + decoder.heldBytes();
     }
 
+    /** Returns the memory used by a request that has not fully arrived. */
+    long partialRequestBytes() {
+        return decoder.partialRequestBytes();
+    }
+
+    long receivedBytes() {
+        return receivedBytes;
+    }
+
     /** Returns the memory used by the most recently decoded request. */
     long takenBytes() {
         return decoder.finishedBytes();
+    }
+
+    /** See {@link RequestDecoder#rejectPartialRequest}. */
+    void rejectPartialRequest() {
+        decoder.rejectPartialRequest();
+    }
+
+    /** Replaces the remaining input of a client that has stopped sending with one rejection. */
+    void rejectRest(String refusal) {
+        decoder.rejectPartialRequest();
+        buffer.discard();
+        rejectedRest = Arguments.refused(refusal);
     }
 
     /** Releases unused buffer capacity. */

@@ -1,8 +1,8 @@
 package io.sierra.server.connection;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.sierra.storage.read.LongRead;
-import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.ReadCancellation;
+import io.sierra.storage.read.ReaderPoolGuard;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -16,18 +16,18 @@ import org.slf4j.LoggerFactory;
 final class SlowReadExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(SlowReadExecutor.class);
 
-    private final ReadExecutor executor;
+    private final ReadRequestExecutor executor;
     private final MemoryBudget memory;
     private final Semaphore permits;
     private final ExecutorService archiveThreads;
 
     /** Creates an executor that rejects reads beyond {@code max} concurrent reads. */
-    SlowReadExecutor(int max, ReadExecutor executor, MemoryBudget memory) {
+    SlowReadExecutor(int max, ReadRequestExecutor executor, MemoryBudget memory) {
         this.executor = executor;
         this.memory = memory;
         this.permits = new Semaphore(max);
         this.archiveThreads =
-                SharedThreads.newArchiveThreads(
+                ReaderPoolGuard.newArchiveThreads(
                         new DefaultThreadFactory("sierra-archive-reader", true), max);
     }
 
@@ -38,7 +38,7 @@ final class SlowReadExecutor {
                     .name("sierra-distant-read")
                     .start(() -> {
                         try {
-                            SharedThreads.run(() -> executeAsLongRead(read));
+                            ReaderPoolGuard.run(() -> executeAsLongRead(read));
                         } finally {
                             permits.release();
                         }
@@ -57,13 +57,13 @@ final class SlowReadExecutor {
     }
 
     private void executeAsLongRead(PendingRead read) {
-        LongRead.run(read.connection()::hasClientLeft, () -> execute(read));
+        ReadCancellation.run(read.connection()::hasClientLeft, () -> execute(read));
     }
 
     private void execute(PendingRead read) {
         try {
             memory.awaitRoom();
-            if (executor.execute(read) == ReadExecutor.Outcome.NEEDS_COLD_STORAGE) {
+            if (executor.execute(read) == ReadRequestExecutor.Outcome.NEEDS_COLD_STORAGE) {
                 submitToArchive(read);
                 return;
             }

@@ -19,7 +19,7 @@ record TcpKeepAlive(int idleSeconds) {
     private static final int PROBES = 3;
 
     /** Sets the keepalive options for the connections that the server will accept. */
-    void applyTo(ServerBootstrap bootstrap, IoModel ioModel) {
+    void applyTo(ServerBootstrap bootstrap, NettyTransport ioModel) {
         bootstrap.childOption(ChannelOption.SO_KEEPALIVE, idleSeconds > 0);
         if (idleSeconds == 0) {
             return;

@@ -1,13 +1,11 @@
 /**
- * Client connections: pipelining, limits and back-pressure, independent of individual commands.
- * Start with {@link ClientConnection}, which {@link ConnectionAcceptor} creates for each socket.
+ * The network layer for clients, built on Netty: pipelining, reply order, limits and back-pressure,
+ * independent of individual commands. Start with {@link ClientConnection}, which serves one socket.
  *
- * <p>A {@link RequestHandler} parses the client's commands into {@linkplain Request requests}.
- * Appends go to buckets, and reads to the {@link ReaderPool}. Results return through the {@link
- * CompletionQueue}, and the {@link ReplyQueue} sends them in request order.
- *
- * <p>{@link BackPressure} bounds the memory of one connection, and the {@link MemoryBudget} bounds
- * the total. The {@link CommandRecorder} times commands for the metrics and the slow log.
+ * <p>Appends run on the storage's writer threads, and reads in the {@code ReaderPool}. Results
+ * return through the {@link CompletionQueue}, and the {@link ReplyQueue} sends them in request
+ * order. {@code BackPressure} bounds the memory of one connection, and the {@link MemoryBudget}
+ * bounds the total.
  */
 @NullMarked
 package io.sierra.server.connection;

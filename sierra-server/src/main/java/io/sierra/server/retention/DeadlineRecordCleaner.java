@@ -3,16 +3,16 @@ package io.sierra.server.retention;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.server.internal.StreamCursor;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StreamListCursor;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.DeadlineStreamContentKind;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ListedStream;
-import io.sierra.storage.read.internal.DeadlineStreamContents;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,10 +21,13 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Removes the records of finished deadlines from the partitions that this node leads, once a day. A
- * tombstone per stream would be larger than the record that it removes, so prefix tombstones cover
- * the ranges that have finished records. They spare pending deadlines, ordinary streams that have
- * the prefix, and the {@link NeededReasons}. Not thread-safe.
+ * A daily task that removes the stored records of deadlines (scheduled events) that are no longer
+ * pending, in the partitions that this node leads. Not thread-safe.
+ *
+ * <p>Records are removed by appending a tombstone, an event that records a deletion. One tombstone
+ * per stream would be larger than the record that it removes, so each tombstone covers a stream
+ * prefix and a range of sequences. It spares pending deadlines, ordinary streams that have the
+ * prefix, and the streams that {@link RejectionReasonRetention} selects.
  */
 final class DeadlineRecordCleaner {
     /** Times in task intervals: until the first pass or a retry, and between two passes. */
@@ -44,7 +47,7 @@ final class DeadlineRecordCleaner {
     private final Node node;
     private final ConsumerClock clock;
     private final long intervalNanos;
-    private final Pause pause;
+    private final TaskThrottle pause;
     private long dueNanos;
 
     /** {@code throttle} pauses during long work, and returns false if the task must stop. */
@@ -53,7 +56,7 @@ final class DeadlineRecordCleaner {
         this.clock = clock;
         this.node = node;
         this.intervalNanos = interval.toNanos();
-        this.pause = new Pause(throttle);
+        this.pause = new TaskThrottle(throttle);
         this.dueNanos = clock.nanoTime() + FIRST_INTERVALS * intervalNanos;
     }
 
@@ -70,26 +73,27 @@ final class DeadlineRecordCleaner {
     boolean clean(long nowMillis) throws IOException, RetentionException {
         boolean isComplete = true;
         FailureCollector failures = new FailureCollector();
-        for (Map.Entry<Integer, FinishedDeadlines> partition : find(nowMillis).entrySet()) {
+        for (Map.Entry<Integer, FinishedDeadlineScanner> partition : find(nowMillis).entrySet()) {
             isComplete &= failures.attempt(() -> remove(partition.getKey(), partition.getValue()));
         }
         return isComplete || failures.throwIfAny();
     }
 
-    private Map<Integer, FinishedDeadlines> find(long nowMillis)
+    private Map<Integer, FinishedDeadlineScanner> find(long nowMillis)
             throws IOException, RetentionException {
         long[] ends =
-                StreamCursor.watermarks(node, id -> node.leads(id) && node.failureOf(id) == null);
-        Map<Integer, FinishedDeadlines> partitions = new TreeMap<>();
-        NeededReasons reasons = new NeededReasons(node);
-        StreamCursor pages = new StreamCursor(node, Deadline.PREFIX, id -> ends[id] > 0);
+                StreamListCursor.watermarks(
+                        node, id -> node.leads(id) && node.failureOf(id) == null);
+        Map<Integer, FinishedDeadlineScanner> partitions = new TreeMap<>();
+        RejectionReasonRetention reasons = new RejectionReasonRetention(node);
+        StreamListCursor pages = new StreamListCursor(node, Deadline.PREFIX, id -> ends[id] > 0);
         while (pages.hasMore()) {
             for (ListedStream records : pages.next(STEP_STREAMS)) {
                 long end = ends[records.partitionId()];
-                FinishedDeadlines finished =
+                FinishedDeadlineScanner finished =
                         partitions.computeIfAbsent(
                                 records.partitionId(),
-                                id -> new FinishedDeadlines(node.reader(), id, end, pause));
+                                id -> new FinishedDeadlineScanner(node.reader(), id, end, pause));
                 if (isOrdinary(records, end) || reasons.contains(records, end, nowMillis)) {
                     finished.keep(records.streamId());
                 } else {
@@ -102,23 +106,23 @@ final class DeadlineRecordCleaner {
     }
 
     private boolean isOrdinary(ListedStream stream, long watermark) throws IOException {
-        return DeadlineStreamContents.of(
+        return DeadlineStreamContentKind.of(
                         node.reader(), stream.streamId(), stream.partitionKey(), watermark)
-                == DeadlineStreamContents.ORDINARY_EVENTS;
+                == DeadlineStreamContentKind.ORDINARY_EVENTS;
     }
 
     /** Returns false if finished records may remain in the partition. */
-    private boolean remove(int partitionId, FinishedDeadlines finished)
+    private boolean remove(int partitionId, FinishedDeadlineScanner finished)
             throws IOException, RetentionException {
         List<DeadlineTombstonePlanner.Planned> plan = finished.plan(MAX_TOMBSTONES);
         for (DeadlineTombstonePlanner.Planned next : plan) {
-            if (node.hasTooManyOrders(partitionId)) {
+            if (node.hasTooManyTombstones(partitionId)) {
                 return false;
             }
             NewEvent tombstone =
-                    ExpiryOrders.prefix(
+                    ExpiryTombstoneFactory.prefix(
                             partitionId, Deadline.PREFIX, next.except(), next.first(), next.end());
-            if (BlockingAppend.to(node, new Command.Append(Erasure.keyOf(partitionId), tombstone))
+            if (BlockingAppend.to(node, new Command.Append(Tombstone.keyOf(partitionId), tombstone))
                     instanceof AppendResult.Refused(Failure failure)) {
                 throw new RetentionException(failure);
             }

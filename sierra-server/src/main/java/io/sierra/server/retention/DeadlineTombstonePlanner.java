@@ -1,6 +1,6 @@
 package io.sierra.server.retention;
 
-import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.event.Deadline;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -8,10 +8,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Covers the finished deadline records of a partition with prefix tombstones. It receives every
- * record of a range of sequences, in ascending order. Each tombstone begins and ends at a finished
- * record, and exempts the streams of the kept records in between. Where that is impossible, or
- * costs more than another tombstone, a new tombstone begins.
+ * Plans the tombstones (events that record a deletion) that remove a partition's obsolete records
+ * of deadlines (scheduled events). Each tombstone covers a range of the partition's sequence
+ * numbers.
+ *
+ * <p>The planner receives every record of a range in ascending order. A tombstone begins and ends
+ * at an obsolete record, and exempts the streams of the kept records in between. Where that is
+ * impossible, or costs more than another tombstone, a new tombstone begins.
  */
 final class DeadlineTombstonePlanner {
     /** Maximum number of streams that one tombstone exempts. */

@@ -1,7 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,9 +13,9 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Holds the trims that clients have requested for streams under an {@code ASKED} policy. Only the
- * latest request per stream is kept, and only in memory, because the next append repeats the
- * request.
+ * Queues the trims that clients request with {@code XADD … MAXLEN} or {@code MINID}, for streams
+ * whose retention policy ({@code ASKED}) allows them. Only the latest request per stream is kept,
+ * and only in memory, because the next append repeats the request.
  */
 final class DeferredTrimQueue {
     /** The size of a request with the longest stream id. */
@@ -29,7 +29,8 @@ final class DeferredTrimQueue {
     private final PolicyStore policyStore;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
-    private final Map<StreamIdWithPartitionKey, Retention.Wish> waiting = new ConcurrentHashMap<>();
+    private final Map<StreamIdWithPartitionKey, RetentionManager.Wish> waiting =
+            new ConcurrentHashMap<>();
 
     /** The streams left in this pass over the queue. Requests coalesce between passes. */
     private Iterator<StreamIdWithPartitionKey> round = Collections.emptyIterator();
@@ -46,7 +47,7 @@ final class DeferredTrimQueue {
     }
 
     /** Queues a trim request. Thread-safe; never blocks. */
-    void add(StreamIdWithPartitionKey stream, Retention.Wish request) {
+    void add(StreamIdWithPartitionKey stream, RetentionManager.Wish request) {
         if (waiting.size() < MAX_WAITING || waiting.containsKey(stream)) {
             waiting.put(stream, request);
         }
@@ -57,7 +58,7 @@ final class DeferredTrimQueue {
         if (!round.hasNext()) {
             round = waiting.keySet().iterator();
         }
-        Map<StreamIdWithPartitionKey, Retention.Wish> taken = new HashMap<>();
+        Map<StreamIdWithPartitionKey, RetentionManager.Wish> taken = new HashMap<>();
         for (int i = 0; i < TombstoneWriter.BATCH && round.hasNext(); i++) {
             StreamIdWithPartitionKey stream = round.next();
             if (tombstoneWriter.hasCapacity(trimPlanner.partitionOf(stream))) {
@@ -65,7 +66,7 @@ final class DeferredTrimQueue {
             }
         }
         PolicySet rules = policyStore.rules(); // at least as recent as the requests
-        List<TombstoneWriter.Tombstone> found = new ArrayList<>();
+        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
         FailureCollector failures = new FailureCollector();
         taken.forEach((stream, request) -> {
@@ -80,19 +81,19 @@ final class DeferredTrimQueue {
     private boolean addTombstone(
             PolicySet rules,
             StreamIdWithPartitionKey stream,
-            Retention.Wish request,
-            List<TombstoneWriter.Tombstone> found)
+            RetentionManager.Wish request,
+            List<TombstoneWriter.PreparedTombstone> found)
             throws IOException, RetentionException {
-        Rule rule = rules.of(stream.id());
+        RetentionPolicy rule = rules.of(stream.id());
         if (rule == null
-                || rule.keep() != Rule.Keep.ASKED
-                || !PolicyScope.includes(node, rules, rule, stream)) {
+                || rule.keep() != RetentionPolicy.Keep.ASKED
+                || !RetentionPolicyMatcher.includes(node, rules, rule, stream)) {
             return false;
         }
         long before = Math.max(0, request.firstToKeep());
         long kept = Math.max(0, trimPlanner.nextVersion(stream) - before);
-        TombstoneWriter.Tombstone tombstone =
-                trimPlanner.before(rule, stream, before, Rule.excessOf(kept));
+        TombstoneWriter.PreparedTombstone tombstone =
+                trimPlanner.before(rule, stream, before, RetentionPolicy.excessOf(kept));
         return tombstone != null && found.add(tombstone);
     }
 }

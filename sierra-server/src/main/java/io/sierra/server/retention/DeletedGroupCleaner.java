@@ -3,15 +3,13 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.membership.Capability;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
-import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.server.groups.PositionStreams;
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.server.internal.StreamCursor;
-import io.sierra.server.streams.StreamGroups;
-import io.sierra.storage.Features;
+import io.sierra.groups.CheckpointStreams;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StreamListCursor;
+import io.sierra.server.streamgroups.StreamGroupManager;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -29,15 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Trims all records of deleted consumer groups from the partitions that this node leads. A stream
- * without events appears in no listing, so no later pass or metrics scrape visits the group. The
- * stream keeps its version, at which a new group of the same name continues. Not thread-safe.
+ * A background task that removes the stored records of deleted consumer groups from the partitions
+ * that this node leads, by trimming the streams that hold them. A stream without events appears in
+ * no listing, so no later pass or metrics scrape visits the group. The stream keeps its version, at
+ * which a new group of the same name continues. Not thread-safe.
  *
  * <p>A pass reads only the streams that have changed since the previous pass. Timestamps decide
  * this, and an import or a wrong clock can falsify them, so one pass a day reads all streams.
- *
- * <p>The cleanup waits until all nodes have {@link Capability#GROUP_CLEANUP}. An older node that
- * has a group loaded would keep the group if its deletion were trimmed before the node read it.
  */
 final class DeletedGroupCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedGroupCleaner.class);
@@ -54,7 +50,7 @@ final class DeletedGroupCleaner {
     private static final long NEVER = Long.MIN_VALUE;
 
     private final Node node;
-    private final StreamGroups workers;
+    private final StreamGroupManager workers;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
     private final long intervalNanos;
@@ -67,7 +63,7 @@ final class DeletedGroupCleaner {
     private final Set<StreamIdWithPartitionKey> awaitingFirstTrim = new HashSet<>();
 
     /** The listings that remain in the current pass. */
-    private final Queue<StreamCursor> pass = new ArrayDeque<>();
+    private final Queue<StreamListCursor> pass = new ArrayDeque<>();
 
     /** The partitions in which the current pass has missed nothing. */
     private final BitSet partitions = new BitSet();
@@ -80,7 +76,7 @@ final class DeletedGroupCleaner {
     /** Creates a cleaner that runs a pass now, and then once per {@code interval}. */
     DeletedGroupCleaner(
             Node node,
-            StreamGroups workers,
+            StreamGroupManager workers,
             TombstoneWriter tombstoneWriter,
             TrimPlanner trimPlanner,
             Duration interval,
@@ -113,7 +109,7 @@ final class DeletedGroupCleaner {
         return !pass.isEmpty() || endPass();
     }
 
-    private boolean tryBeginPass() throws IOException {
+    private boolean tryBeginPass() {
         long now = clock.nanoTime();
         if (now - dueNanos < 0) {
             return false;
@@ -128,17 +124,13 @@ final class DeletedGroupCleaner {
         }
         passMillis = clock.millis() - OVERLAP_MILLIS;
         passTrims = mayTrim();
-        TopologyAdmin cluster = node.topology();
-        if (cluster != null && !cluster.isConfirmed(Capability.GROUP_CLEANUP)) {
-            return false;
-        }
-        pass.add(new StreamCursor(node, SystemStreamKind.GROUP_PREFIX, this::isInPass));
-        pass.add(new StreamCursor(node, SystemStreamKind.PENDING_PREFIX, this::isInPass));
+        pass.add(new StreamListCursor(node, SystemStreamKind.GROUP_PREFIX, this::isInPass));
+        pass.add(new StreamListCursor(node, SystemStreamKind.PENDING_PREFIX, this::isInPass));
         return true;
     }
 
     private boolean mayTrim() {
-        return node.features().contains(Features.EXPIRED)
+        return node.features().contains(FormatFeatures.EXPIRED)
                 || awaitingFirstTrim.size() >= MIN_GROUPS_FOR_FIRST_TRIM;
     }
 
@@ -157,13 +149,13 @@ final class DeletedGroupCleaner {
             dueNanos = clock.nanoTime();
             return true;
         }
-        PositionStreams.dropDeletedFromCache(node);
+        CheckpointStreams.dropDeletedFromCache(node);
         return false;
     }
 
     private void cleanPage(PolicySet rules, List<ListedStream> page)
             throws IOException, RetentionException {
-        List<TombstoneWriter.Tombstone> found = new ArrayList<>();
+        List<TombstoneWriter.PreparedTombstone> found = new ArrayList<>();
         for (ListedStream stream : page) {
             try {
                 addTombstone(stream, found);
@@ -176,7 +168,7 @@ final class DeletedGroupCleaner {
         }
     }
 
-    private void addTombstone(ListedStream listed, List<TombstoneWriter.Tombstone> found)
+    private void addTombstone(ListedStream listed, List<TombstoneWriter.PreparedTombstone> found)
             throws IOException, RetentionException {
         if (TimeUnit.NANOSECONDS.toMillis(listed.lastNanos()) < examinedMillis[listed.partitionId()]
                 || !isDeleted(listed)
@@ -186,7 +178,7 @@ final class DeletedGroupCleaner {
         StreamIdWithPartitionKey stream = StreamIdWithPartitionKey.of(listed);
         if (passTrims) {
             long end = listed.lastVersion() + 1;
-            TombstoneWriter.Tombstone tombstone =
+            TombstoneWriter.PreparedTombstone tombstone =
                     trimPlanner.before(/* rule= */ null, stream, end, /* minEvents= */ 1);
             if (tombstone != null) {
                 found.add(tombstone);
@@ -202,8 +194,8 @@ final class DeletedGroupCleaner {
         if (SystemStreamKind.of(stream.streamId().toString()) == SystemStreamKind.PENDING) {
             return workers.areAllDeleted(stream, node.reader());
         }
-        return OwnStreams.isOwnKey(stream.streamId(), stream.partitionKey())
-                && PositionStreams.isDeletion(node, stream.streamId(), stream.lastVersion());
+        return SystemStreams.isOwnKey(stream.streamId(), stream.partitionKey())
+                && CheckpointStreams.isDeletion(node, stream.streamId(), stream.lastVersion());
     }
 
     private boolean hasClientEvents(ListedStream stream) throws IOException {

@@ -2,9 +2,7 @@ package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.internal.StreamCursor;
-import io.sierra.server.retention.internal.PolicyPreview;
-import io.sierra.server.retention.internal.PolicyVisibility;
+import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,20 +45,20 @@ final class PolicyDryRun {
     }
 
     /** Previews setting a policy, which replaces one with the same pattern. */
-    PolicyPreview ofSetting(PolicySet current, Rule policy) throws IOException {
+    PolicyPreview ofSetting(PolicySet current, RetentionPolicy policy) throws IOException {
         PolicySet changed = current.with(policy);
         return run(policy, changed, changed);
     }
 
     /** Previews removing a policy, whose streams then follow a shorter pattern. */
-    PolicyPreview ofRemoving(PolicySet current, Rule policy) throws IOException {
+    PolicyPreview ofRemoving(PolicySet current, RetentionPolicy policy) throws IOException {
         return run(policy, current, current.without(policy.pattern()));
     }
 
     /** Applies {@code changed} to the streams that {@code selecting} assigns to the policy. */
-    private PolicyPreview run(Rule policy, PolicySet selecting, PolicySet changed)
+    private PolicyPreview run(RetentionPolicy policy, PolicySet selecting, PolicySet changed)
             throws IOException {
-        StreamCursor pages = policy.streams(node, this::isOnline);
+        StreamListCursor pages = policy.streams(node, this::isOnline);
         int pageStreams = Math.min(PAGE_STREAMS, maxListed);
         for (int listed = 0; listed < maxListed && pages.hasMore(); listed += pageStreams) {
             for (ListedStream stream : pages.next(pageStreams)) {
@@ -91,18 +89,19 @@ final class PolicyDryRun {
     }
 
     private void add(ListedStream stream, PolicySet changed) throws IOException {
-        Rule policy = changed.of(stream.streamId());
+        RetentionPolicy policy = changed.of(stream.streamId());
         if (policy == null || !policy.keep().hasCount()) {
             return;
         }
         long kept = 0;
-        if (policy.keep() == Rule.Keep.EVENTS) {
+        if (policy.keep() == RetentionPolicy.Keep.EVENTS) {
             long needed =
-                    NeededSnapshots.firstVersion(node, policy, StreamIdWithPartitionKey.of(stream));
+                    RetainedSnapshotFinder.firstVersion(
+                            node, policy, StreamIdWithPartitionKey.of(stream));
             kept = Math.max(policy.count(), stream.lastVersion() + 1 - needed);
         }
         if (stream.events() > kept
-                && PolicyScope.includes(
+                && RetentionPolicyMatcher.includes(
                         node, changed, policy, StreamIdWithPartitionKey.of(stream))) {
             streams++;
             events += stream.events() - kept;
@@ -123,9 +122,9 @@ final class PolicyDryRun {
         }
         readsLeft--;
         try {
-            RetentionEstimator.millisFrom(node, stream, /* version= */ 0).ifPresent(millis);
+            OldestEventTimeEstimator.millisFrom(node, stream, /* version= */ 0).ifPresent(millis);
             if (kept > 0) {
-                RetentionEstimator.millisFrom(node, stream, stream.lastVersion() - kept)
+                OldestEventTimeEstimator.millisFrom(node, stream, stream.lastVersion() - kept)
                         .ifPresent(millis);
             }
         } catch (IOException _) {

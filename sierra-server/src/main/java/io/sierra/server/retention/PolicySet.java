@@ -12,9 +12,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All retention policies of a store at one time. The longest pattern that matches a stream applies.
- * A snapshot stream follows the policy of its base stream, unless a policy names it itself; see
- * also {@link PolicyScope}.
+ * All retention policies of a store at one time. The policy with the longest pattern that matches a
+ * stream applies. The stream {@code order-1~}, which holds the snapshots of {@code order-1},
+ * follows the policy of {@code order-1}, unless a policy names it itself; see also {@link
+ * RetentionPolicyMatcher}.
  */
 final class PolicySet {
 
@@ -29,20 +30,20 @@ final class PolicySet {
 
     static final PolicySet NONE = new PolicySet(List.of());
 
-    private final List<Rule> rules;
+    private final List<RetentionPolicy> rules;
 
     private final PolicyMatcher[] matches;
 
     /** A name or prefix in UTF-8, and the policy of the streams that it matches. */
     private static final class PolicyMatcher {
-        final Rule rule;
+        final RetentionPolicy rule;
         final String pattern;
         final byte[] name;
 
         /** True if this match is the snapshot stream of the stream that the policy names. */
         final boolean isInherited;
 
-        PolicyMatcher(Rule rule, @Nullable StreamId snapshots) {
+        PolicyMatcher(RetentionPolicy rule, @Nullable StreamId snapshots) {
             this.rule = rule;
             this.isInherited = snapshots != null;
             this.pattern = snapshots == null ? rule.pattern() : snapshots.toString();
@@ -55,10 +56,10 @@ final class PolicySet {
         }
     }
 
-    PolicySet(Collection<Rule> rules) {
-        this.rules = rules.stream().sorted(Comparator.comparing(Rule::pattern)).toList();
+    PolicySet(Collection<RetentionPolicy> rules) {
+        this.rules = rules.stream().sorted(Comparator.comparing(RetentionPolicy::pattern)).toList();
         List<PolicyMatcher> found = new ArrayList<>();
-        for (Rule rule : this.rules) {
+        for (RetentionPolicy rule : this.rules) {
             found.add(new PolicyMatcher(rule, /* snapshots= */ null));
             StreamId snapshots = rule.snapshots();
             if (snapshots != null) {
@@ -68,19 +69,19 @@ final class PolicySet {
         this.matches = found.stream().sorted(LONGEST_FIRST).toArray(PolicyMatcher[]::new);
     }
 
-    List<Rule> all() {
+    List<RetentionPolicy> all() {
         return rules;
     }
 
-    List<Rule> ofKind(Rule.Keep keep) {
+    List<RetentionPolicy> ofKind(RetentionPolicy.Keep keep) {
         return rules.stream().filter(rule -> rule.keep() == keep).toList();
     }
 
-    @Nullable Rule find(String pattern) {
+    @Nullable RetentionPolicy find(String pattern) {
         return rules.stream().filter(rule -> rule.pattern().equals(pattern)).findAny().orElse(null);
     }
 
-    PolicySet with(Rule rule) {
+    PolicySet with(RetentionPolicy rule) {
         return new PolicySet(
                 Stream.concat(without(rule.pattern()).rules.stream(), Stream.of(rule)).toList());
     }
@@ -91,12 +92,12 @@ final class PolicySet {
     }
 
     /** Returns the policy that applies to a stream, or null. */
-    @Nullable Rule of(StreamId stream) {
+    @Nullable RetentionPolicy of(StreamId stream) {
         return of(stream.utf8(), stream.lengthBytes());
     }
 
     /** Returns the policy for the stream named by the first {@code length} bytes, or null. */
-    @Nullable Rule of(byte[] streamId, int length) {
+    @Nullable RetentionPolicy of(byte[] streamId, int length) {
         if (streamId[0] == '$') {
             return null;
         }
@@ -112,7 +113,7 @@ final class PolicySet {
     }
 
     /** Returns the patterns under the prefix of {@code outer} that belong to other policies. */
-    List<String> within(Rule outer) {
+    List<String> within(RetentionPolicy outer) {
         byte[] prefix = outer.name().getBytes(UTF_8);
         return Arrays.stream(matches)
                 .filter(match -> !match.rule.equals(outer) && match.startsWith(prefix))

@@ -1,13 +1,13 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.internal.SystemStream;
+import io.sierra.server.state.SystemStream;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.EventFieldCopier;
+import io.sierra.storage.read.FirstEventReader;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.EventViews;
-import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -36,8 +36,8 @@ final class PolicyStore {
         this.stream =
                 new SystemStream<>(
                         node,
-                        OwnStreams.RETENTION,
-                        OwnStreams.KEY_OF_RULES,
+                        SystemStreams.RETENTION,
+                        SystemStreams.KEY_OF_RULES,
                         RETRY_BACKOFF,
                         PolicyStore::toException);
         this.partitionId = stream.partitionId();
@@ -78,7 +78,8 @@ final class PolicyStore {
     private void load(long watermark) throws IOException {
         long last =
                 node.reader()
-                        .streamVersion(OwnStreams.RETENTION, OwnStreams.KEY_OF_RULES, watermark);
+                        .streamVersion(
+                                SystemStreams.RETENTION, SystemStreams.KEY_OF_RULES, watermark);
         if (last > cached.version) {
             cached = new VersionedState(stateAt(last, watermark), last);
         }
@@ -90,19 +91,19 @@ final class PolicyStore {
      */
     private RetentionState stateAt(long version, long end) throws IOException {
         Optional<byte[]> payload =
-                FirstEvent.inStream(
+                FirstEventReader.inStream(
                         node.reader(),
-                        OwnStreams.RETENTION,
-                        OwnStreams.KEY_OF_RULES,
+                        SystemStreams.RETENTION,
+                        SystemStreams.KEY_OF_RULES,
                         ScanRange.ascending(version, version),
                         end,
-                        EventViews::payloadOf);
+                        EventFieldCopier::payloadOf);
         try {
             return payload.isEmpty() ? RetentionState.EMPTY : RetentionState.decode(payload.get());
         } catch (IOException e) {
             throw new IOException(
                     "event %d of %s cannot be read: %s"
-                            .formatted(version, OwnStreams.RETENTION, e.getMessage()),
+                            .formatted(version, SystemStreams.RETENTION, e.getMessage()),
                     e);
         }
     }

@@ -3,7 +3,10 @@ package io.sierra.server.retention;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
 
-/** A policy change or a tombstone was rejected. The message is the error reply. */
+/**
+ * Thrown if a change of a retention policy, or a deletion of events by a retention task, is
+ * rejected. The message is the error reply for the client.
+ */
 public final class RetentionException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -15,7 +15,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payload of a {@code $retention} event. Each event holds all policies, so startup reads one.
+ * All retention policies of a store and their statistics, as the JSON payload of an event in the
+ * system stream {@code $retention}. Each event holds the complete state, so startup reads only the
+ * latest.
  *
  * <pre>
  * {"user":"ann","rules":[{"pattern":"telemetry-*","keep":"events","count":1000,"gone":250}]}
@@ -28,7 +30,7 @@ record RetentionState(PolicySet rules, Map<String, Long> expiredCounts) {
 
     private static final JsonFactory JSON = new JsonFactory();
 
-    long expiredBy(Rule rule) {
+    long expiredBy(RetentionPolicy rule) {
         return expiredCounts.getOrDefault(rule.pattern(), 0L);
     }
 
@@ -51,7 +53,7 @@ record RetentionState(PolicySet rules, Map<String, Long> expiredCounts) {
                 json.writeStringField("user", user);
             }
             json.writeArrayFieldStart("rules");
-            for (Rule rule : rules.all()) {
+            for (RetentionPolicy rule : rules.all()) {
                 json.writeStartObject();
                 json.writeStringField("pattern", rule.pattern());
                 json.writeStringField("keep", rule.keep().text());
@@ -87,7 +89,7 @@ record RetentionState(PolicySet rules, Map<String, Long> expiredCounts) {
     }
 
     private static RetentionState decodeRules(JsonParser json) throws IOException {
-        List<Rule> rules = new ArrayList<>();
+        List<RetentionPolicy> rules = new ArrayList<>();
         Map<String, Long> expiredCounts = new HashMap<>();
         while (json.nextToken() == JsonToken.START_OBJECT) {
             Map<String, String> fields = new HashMap<>();
@@ -96,10 +98,10 @@ record RetentionState(PolicySet rules, Map<String, Long> expiredCounts) {
                 fields.put(json.currentName(), json.getText());
                 json.skipChildren();
             }
-            Rule rule =
-                    new Rule(
+            RetentionPolicy rule =
+                    new RetentionPolicy(
                             fields.getOrDefault("pattern", ""),
-                            Rule.Keep.valueOf(
+                            RetentionPolicy.Keep.valueOf(
                                     fields.getOrDefault("keep", "").toUpperCase(Locale.ROOT)),
                             Long.parseLong(fields.getOrDefault("count", "0")));
             rules.add(rule);

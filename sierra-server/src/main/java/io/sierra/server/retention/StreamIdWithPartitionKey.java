@@ -1,7 +1,7 @@
 package io.sierra.server.retention;
 
-import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
-import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+import static io.sierra.storage.read.EventFieldCopier.partitionKeyOf;
+import static io.sierra.storage.read.EventFieldCopier.streamIdOf;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;

@@ -3,10 +3,10 @@ package io.sierra.server.retention;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +16,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the tombstones of this node's retention tasks, and counts the events that each policy has
- * expired. Thread-safe.
+ * Appends the tombstones (events that record a deletion) with which this node's retention tasks
+ * delete events, and counts the events that each retention policy has deleted. Thread-safe.
  *
  * <p>Once a policy change is acknowledged, no tombstone of the old policy is written. The latest
  * policies are read just before each batch, and the reply to a change waits for any batch that has
@@ -42,9 +42,9 @@ final class TombstoneWriter {
      * @param rule the policy that requires the tombstone; null for a system stream
      * @param events the number of events that the tombstone expires
      */
-    record Tombstone(@Nullable Rule rule, long events, Command.Append append) {
-        static Tombstone of(@Nullable Rule rule, EraseOrder trim) {
-            return new Tombstone(
+    record PreparedTombstone(@Nullable RetentionPolicy rule, long events, Command.Append append) {
+        static PreparedTombstone of(@Nullable RetentionPolicy rule, NewTombstone trim) {
+            return new PreparedTombstone(
                     rule, trim.events(), new Command.Append(trim.partitionKey(), trim.event()));
         }
     }
@@ -56,7 +56,7 @@ final class TombstoneWriter {
 
     /** Returns true unless the partition's bucket has too many pending tombstones. */
     boolean hasCapacity(int partitionId) {
-        return !node.hasTooManyOrders(partitionId);
+        return !node.hasTooManyTombstones(partitionId);
     }
 
     /**
@@ -65,7 +65,7 @@ final class TombstoneWriter {
      * @return false if the policies have changed; earlier batches may have been appended
      * @throws RetentionException if a tombstone was rejected; the rest may have been appended
      */
-    boolean write(PolicySet rules, List<Tombstone> tombstones)
+    boolean write(PolicySet rules, List<PreparedTombstone> tombstones)
             throws IOException, RetentionException {
         for (int i = 0; i < tombstones.size(); i += BATCH) {
             writeLock.lock();
@@ -81,12 +81,13 @@ final class TombstoneWriter {
         return true;
     }
 
-    private void append(List<Tombstone> tombstones) throws RetentionException {
+    private void append(List<PreparedTombstone> tombstones) throws RetentionException {
         List<AppendResult> results =
-                BlockingAppend.allTo(node, tombstones.stream().map(Tombstone::append).toList());
+                BlockingAppend.allTo(
+                        node, tombstones.stream().map(PreparedTombstone::append).toList());
         Failure rejection = null;
         for (int i = 0; i < results.size(); i++) {
-            Rule rule = tombstones.get(i).rule();
+            RetentionPolicy rule = tombstones.get(i).rule();
             if (results.get(i) instanceof AppendResult.Refused(Failure failure)) {
                 rejection = failure;
             } else if (rule != null) {

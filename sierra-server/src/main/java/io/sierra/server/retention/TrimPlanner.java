@@ -1,35 +1,36 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.server.groups.GroupException;
-import io.sierra.server.groups.SetAsideStreams;
-import io.sierra.server.streams.StreamGroups;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.groups.GroupException;
+import io.sierra.groups.ParkedStreamFinder;
+import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.FirstEventReader;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds single-stream tombstones that spare {@link NeededSnapshots} and the events that consumer
- * groups need. Not thread-safe.
+ * Decides how many of a stream's oldest events a retention task may delete, and builds the
+ * tombstone (the event that records the deletion). It spares the events that consumer groups still
+ * need, and the snapshots that {@link RetainedSnapshotFinder} selects. Not thread-safe.
  */
 final class TrimPlanner {
     private final Node node;
-    private final StreamGroups workers;
-    private final SetAsideStreams parkedStreams;
+    private final StreamGroupManager workers;
+    private final ParkedStreamFinder parkedStreams;
 
     /** The parked streams, cached for one batch; empty until a tombstone needs them. */
-    private SoftReference<SetAsideStreams.Needed> parked = new SoftReference<>(null);
+    private SoftReference<ParkedStreamFinder.Needed> parked = new SoftReference<>(null);
 
-    TrimPlanner(Node node, StreamGroups workers) {
+    TrimPlanner(Node node, StreamGroupManager workers) {
         this.node = node;
         this.workers = workers;
-        this.parkedStreams = new SetAsideStreams(node);
+        this.parkedStreams = new ParkedStreamFinder(node);
     }
 
     /** Begins a batch of tombstones, for which the {@code EPSUB} groups are read at most once. */
@@ -38,8 +39,8 @@ final class TrimPlanner {
     }
 
     /** Returns, for each parked stream, the first sequence that an {@code EPSUB} group needs. */
-    SetAsideStreams.Needed parkedSequences() throws IOException, RetentionException {
-        SetAsideStreams.Needed needed = parked.get();
+    ParkedStreamFinder.Needed parkedSequences() throws IOException, RetentionException {
+        ParkedStreamFinder.Needed needed = parked.get();
         if (needed == null) {
             try {
                 needed = parkedStreams.needed();
@@ -69,16 +70,20 @@ final class TrimPlanner {
      *
      * @param rule the policy that requires the trim; null for a system stream
      */
-    TombstoneWriter.@Nullable Tombstone before(
-            @Nullable Rule rule, StreamIdWithPartitionKey stream, long version, long minEvents)
+    TombstoneWriter.@Nullable PreparedTombstone before(
+            @Nullable RetentionPolicy rule,
+            StreamIdWithPartitionKey stream,
+            long version,
+            long minEvents)
             throws IOException, RetentionException {
-        TombstoneWriter.Tombstone tombstone = regardlessOfGroups(rule, stream, version, minEvents);
+        TombstoneWriter.PreparedTombstone tombstone =
+                regardlessOfGroups(rule, stream, version, minEvents);
         if (tombstone == null || rule == null) {
             return tombstone;
         }
         long needed =
                 Math.min(firstVersionNeededByGroups(rule, stream), firstParkedVersion(stream));
-        needed = Math.min(needed, NeededSnapshots.firstVersion(node, rule, stream));
+        needed = Math.min(needed, RetainedSnapshotFinder.firstVersion(node, rule, stream));
         return needed >= version ? tombstone : regardlessOfGroups(rule, stream, needed, minEvents);
     }
 
@@ -93,25 +98,29 @@ final class TrimPlanner {
      * Returns the first version that {@code XREADGROUP} groups need. A client's trim spares
      * undelivered and pending entries; an operator's policy spares only pending entries.
      */
-    private long firstVersionNeededByGroups(Rule rule, StreamIdWithPartitionKey stream)
+    private long firstVersionNeededByGroups(RetentionPolicy rule, StreamIdWithPartitionKey stream)
             throws IOException {
-        if (rule.keep() == Rule.Keep.ASKED) {
+        if (rule.keep() == RetentionPolicy.Keep.ASKED) {
             return workers.unacknowledgedOrAll(stream.id(), stream.key()).first();
         }
         // This node is the leader, so a local read shows whether groups exist.
-        return StreamGroups.hasLog(stream.id(), stream.key(), node.reader(), watermarkOf(stream))
+        return StreamGroupManager.hasLog(
+                        stream.id(), stream.key(), node.reader(), watermarkOf(stream))
                 ? workers.unacknowledgedOrAll(stream.id(), stream.key()).firstPending()
                 : Long.MAX_VALUE;
     }
 
-    private TombstoneWriter.@Nullable Tombstone regardlessOfGroups(
-            @Nullable Rule rule, StreamIdWithPartitionKey stream, long version, long minEvents)
+    private TombstoneWriter.@Nullable PreparedTombstone regardlessOfGroups(
+            @Nullable RetentionPolicy rule,
+            StreamIdWithPartitionKey stream,
+            long version,
+            long minEvents)
             throws IOException {
         if (version < minEvents) {
             return null;
         }
-        EraseOrder trim =
-                ExpiryOrders.trim(
+        NewTombstone trim =
+                ExpiryTombstoneFactory.trim(
                         node.reader(),
                         partitionOf(stream),
                         stream.id(),
@@ -122,13 +131,16 @@ final class TrimPlanner {
                         /* user= */ null);
         return trim == null || trim.events() < minEvents
                 ? null
-                : TombstoneWriter.Tombstone.of(
-                        rule, rule != null && rule.keep() == Rule.Keep.DAYS ? trim.byAge() : trim);
+                : TombstoneWriter.PreparedTombstone.of(
+                        rule,
+                        rule != null && rule.keep() == RetentionPolicy.Keep.DAYS
+                                ? trim.byAge()
+                                : trim);
     }
 
     /** Returns the sequence of the stream's oldest event, or {@link Long#MAX_VALUE} if none. */
     long firstSequence(StreamIdWithPartitionKey stream) throws IOException {
-        return FirstEvent.inStream(
+        return FirstEventReader.inStream(
                         node.reader(),
                         stream.id(),
                         stream.key(),
@@ -145,7 +157,7 @@ final class TrimPlanner {
         while (low < high) {
             long middle = (low + high) >>> 1;
             long found =
-                    FirstEvent.inStream(
+                    FirstEventReader.inStream(
                                     node.reader(),
                                     stream.id(),
                                     stream.key(),

@@ -1,6 +1,6 @@
 package io.sierra.server.spec;
 
-import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.resp.Arguments;
 import java.util.List;
 import java.util.stream.Stream;
@@ -45,7 +45,7 @@ public record CommandSpec(
         if (subcommands.isEmpty() || request.count() < 2) {
             return null;
         }
-        String word = Excerpt.of(request.bytes(1)); // avoids decoding a very long argument
+        String word = TextExcerpt.of(request.bytes(1)); // avoids decoding a very long argument
         for (CommandSpec subcommand : subcommands) {
             if (subcommand.name.equalsIgnoreCase(word)) {
                 return subcommand;

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The specifications of all commands, loaded from {@code commands.json}. */
@@ -17,9 +18,14 @@ public final class CommandTable {
 
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> releases;
+    private final Map<String, ReadKind> readKinds;
 
     /** Creates the table. {@code releases} maps newer commands to the version that added them. */
-    CommandTable(List<CommandSpec> commands, Map<String, String> releases) {
+    CommandTable(
+            List<CommandSpec> commands,
+            Map<String, String> releases,
+            Map<String, ReadKind> readKinds) {
+        this.readKinds = readKinds;
         this.releases = releases;
         for (CommandSpec command : commands) {
             this.commands.put(command.name(), command);
@@ -60,6 +66,11 @@ public final class CommandTable {
     /** Returns the server version that added a command, or a subcommand's parent command. */
     public String since(CommandSpec command) {
         return releases.getOrDefault(command.name().split("\\|", 2)[0], FIRST_RELEASE);
+    }
+
+    /** Returns the kind of read that a top-level command declares. */
+    public ReadKind readKindOf(CommandSpec command) {
+        return Objects.requireNonNull(readKinds.get(command.name()));
     }
 
     /** The names of all commands, in the same order as {@link #all}. */

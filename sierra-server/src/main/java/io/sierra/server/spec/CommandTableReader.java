@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -17,6 +18,7 @@ import java.util.Map;
 final class CommandTableReader {
     private final JsonParser json;
     private final Map<String, String> releases = new HashMap<>();
+    private final Map<String, ReadKind> readKinds = new HashMap<>();
 
     private CommandTableReader(JsonParser json) {
         this.json = json;
@@ -27,7 +29,7 @@ final class CommandTableReader {
             json.nextToken();
             CommandTableReader reader = new CommandTableReader(json);
             List<CommandSpec> commands = reader.list(reader::command);
-            return new CommandTable(commands, reader.releases);
+            return new CommandTable(commands, reader.releases, reader.readKinds);
         }
     }
 
@@ -98,7 +100,12 @@ final class CommandTableReader {
     private CommandSpec command() throws IOException {
         Fields fields = fields();
         String since = fields.scalars.remove("since");
+        String reads = fields.scalars.remove("reads");
         CommandSpec command = specOf(fields);
+        if (reads == null) {
+            throw new IOException(command.name() + " does not declare its kind of read");
+        }
+        readKinds.put(command.name(), ReadKind.valueOf(reads.toUpperCase(Locale.ROOT)));
         if (since != null) {
             releases.put(command.name(), since);
         }

@@ -1,4 +1,8 @@
-/** Command metadata for {@code COMMAND}, {@code HELP} and ACLs. Start with {@link CommandTable}. */
+/**
+ * The description of every client command: its arguments, flags, ACL categories and documentation,
+ * loaded from {@code commands.json}. Command dispatch, ACL rules and the replies to {@code COMMAND}
+ * and {@code HELP} all derive from it. Start with {@link CommandTable}.
+ */
 @NullMarked
 package io.sierra.server.spec;
 

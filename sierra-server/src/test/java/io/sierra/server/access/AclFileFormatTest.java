@@ -20,11 +20,11 @@ final class AclFileFormatTest {
     private static final String HASH =
             "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
 
-    private static final CommandCatalog COMMANDS = new CommandCatalog(CommandTable.load());
+    private static final AclCommandCatalog COMMANDS = new AclCommandCatalog(CommandTable.load());
 
     private final AclFileFormat lines = new AclFileFormat(COMMANDS);
 
-    private User user(String rules) throws RuleException {
+    private User user(String rules) throws AclRuleException {
         return lines.parseLine("user alice " + rules);
     }
 
@@ -119,7 +119,7 @@ final class AclFileFormatTest {
     @Test
     void usersStream_isAccessibleOnlyToAdministrators() throws Exception {
         assertThat(seenBy(user("~* +@all -@admin"), "$users", "$use")).containsExactly("$use");
-        assertThat(user("~* +@all -@admin").mayAppendTo(StreamUserStore.STREAM)).isFalse();
+        assertThat(user("~* +@all -@admin").mayAppendTo(UserStream.ID)).isFalse();
         assertThat(seenBy(user("~* +@admin"), "$users")).containsExactly("$users");
         assertThat(seenBy(user("~order-* +@all"), "$users")).isEmpty();
     }
@@ -156,7 +156,7 @@ final class AclFileFormatTest {
                 "user default on; line 2: user default is defined twice"
             })
     void parse_invalidLine_reportsLineNumberAndReason(String line, String problem) {
-        assertThatExceptionOfType(RuleException.class)
+        assertThatExceptionOfType(AclRuleException.class)
                 .isThrownBy(() -> lines.parse(String.join("\n", "user default on nopass", line)))
                 .withMessageStartingWith(problem);
     }
@@ -164,11 +164,11 @@ final class AclFileFormatTest {
     /** Error messages end up in logs. */
     @Test
     void parse_invalidPasswordRule_redactsPassword() {
-        assertThatExceptionOfType(RuleException.class)
+        assertThatExceptionOfType(AclRuleException.class)
                 .isThrownBy(() -> user("<secret"))
                 .withMessageContaining("'<'")
                 .withMessageNotContaining("secret");
-        assertThatExceptionOfType(RuleException.class)
+        assertThatExceptionOfType(AclRuleException.class)
                 .isThrownBy(() -> user(">my secret"))
                 .withMessageContaining("'...': Syntax error")
                 .withMessageNotContaining("secret");

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.FakeNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,8 +45,14 @@ final class TrimPermissionWarningTest {
         node.close();
     }
 
-    private void assertWarnsAtStartup(AccessOptions options) throws IOException {
-        try (Access access = Access.open(node, options, CommandTable.load())) {
+    private void assertWarnsAtStartup(AccessControlOptions options) throws IOException {
+        try (AccessControl access =
+                AccessControl.open(
+                        node,
+                        options,
+                        /* readsLocally= */ false,
+                        CommandTable.load(),
+                        new StateMemoryBudget(Long.MAX_VALUE))) {
             assertThat(access.areUsersKnown()).isTrue();
         }
         assertThat(log.list)
@@ -61,12 +68,18 @@ final class TrimPermissionWarningTest {
         Path file = directory.resolve("users.acl");
         Files.write(file, USERS.stream().map(user -> "user " + user).toList());
 
-        assertWarnsAtStartup(new AccessOptions(null, file, null, /* isProtected= */ false));
+        assertWarnsAtStartup(new AccessControlOptions(null, file, null, /* isProtected= */ false));
     }
 
     @Test
     void startup_withStoredUsers_warnsAboutUsersWhoCanTrim() throws Exception {
-        try (Access access = Access.open(node, AccessOptions.OPEN, CommandTable.load())) {
+        try (AccessControl access =
+                AccessControl.open(
+                        node,
+                        AccessControlOptions.OPEN,
+                        /* readsLocally= */ false,
+                        CommandTable.load(),
+                        new StateMemoryBudget(Long.MAX_VALUE))) {
             for (String user : USERS) {
                 String[] words = user.split(" ", -1);
                 access.change(
@@ -74,6 +87,6 @@ final class TrimPermissionWarningTest {
             }
         }
 
-        assertWarnsAtStartup(AccessOptions.OPEN);
+        assertWarnsAtStartup(AccessControlOptions.OPEN);
     }
 }

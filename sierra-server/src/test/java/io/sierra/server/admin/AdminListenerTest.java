@@ -10,7 +10,7 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.bucket.BackPressureCounts;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,6 +48,7 @@ final class AdminListenerTest {
                         Set.of("db1.example.com"),
                         node,
                         server::status,
+                        List::of,
                         server::takeOver);
     }
 
@@ -86,7 +87,9 @@ final class AdminListenerTest {
 
                 assertThat(idle.getInputStream().read()).isEqualTo(-1);
             }
-            admin = AdminListener.start(address, Set.of(), node, server::status, server::takeOver);
+            admin =
+                    AdminListener.start(
+                            address, Set.of(), node, server::status, List::of, server::takeOver);
         }
     }
 
@@ -181,7 +184,7 @@ final class AdminListenerTest {
             InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
             try (AdminListener _ =
                     AdminListener.start(
-                            any, Set.of(), follower, server::status, server::takeOver)) {
+                            any, Set.of(), follower, server::status, List::of, server::takeOver)) {
                 RealCluster.await(
                         "all leaders are asked",
                         () -> asked.size() == follower.partitioning().partitionCount());
@@ -293,6 +296,7 @@ final class AdminListenerTest {
                                 Set.of(),
                                 node,
                                 server::status,
+                                List::of,
                                 server::takeOver));
     }
 
@@ -311,6 +315,7 @@ final class AdminListenerTest {
                             released.join();
                             return server.status();
                         },
+                        List::of,
                         server::takeOver);
         try (Socket socket = new Socket()) {
             socket.connect(admin.localAddress());

@@ -8,8 +8,9 @@ import io.sierra.client.CommandId;
 import io.sierra.client.SierraClient;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
@@ -20,7 +21,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -81,8 +82,10 @@ final class CompleteErasureTest {
                         NodeOptions.in(path).withStore(STORE),
                         FileDevice.open(path),
                         clock,
-                        DeadlineOptions.DEFAULT);
-        server = new ConsoleServer(node, AccessOptions.OPEN);
+                        DeadlineOptions.DEFAULT,
+                        /* zone= */ "",
+                        CloneOptions.OFF);
+        server = new ConsoleServer(node, AccessControlOptions.OPEN);
         client = server.client();
     }
 
@@ -109,7 +112,7 @@ final class CompleteErasureTest {
             call("ETRIM " + stream + " KEEP 1");
             call("ETRIM " + stream + "~ KEEP 1" + keyOf(stream));
         }
-        call("ETRIM deleted ALL");
+        call("ETRIM deleted ALL FORCE");
         eraseInEmbeddedStore("embedded");
         moveToColdStorage();
         assertThat(markersIn("cold")).hasSize(KEPT_MARKERS.size() * (ERASED.size() + 1));
@@ -181,7 +184,8 @@ final class CompleteErasureTest {
     private void moveToColdStorage() throws Exception {
         Path cold = Files.createDirectory(home.resolve("cold"));
         Files.createFile(cold.resolve(Archiver.MARKER));
-        node.startArchive(new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
+        node.maintenance()
+                .startArchive(new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
         Path first = home.resolve("live/buckets/00000/segments/0000000000/data.evts");
         await("the first segment is in cold storage", () -> Files.isSymbolicLink(first));
     }

@@ -2,7 +2,7 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
@@ -46,7 +46,7 @@ final class ConsoleActionsTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         client = server.client();
         client.callWithText("EAPPEND", STREAM, "First");
         client.callWithText("XGROUP", "CREATE", STREAM, GROUP, "$");

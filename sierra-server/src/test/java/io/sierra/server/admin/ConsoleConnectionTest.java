@@ -3,7 +3,7 @@ package io.sierra.server.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.Node;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
@@ -49,7 +49,7 @@ final class ConsoleConnectionTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
     }
 
     @AfterAll
@@ -174,7 +174,7 @@ final class ConsoleConnectionTest {
                                     }
                                     return method.invoke(fake, arguments);
                                 });
-        try (ConsoleServer broken = new ConsoleServer(node, AccessOptions.OPEN)) {
+        try (ConsoleServer broken = new ConsoleServer(node, AccessControlOptions.OPEN)) {
             socket.close();
             connect(URI.create(broken.page()));
             isBroken.set(true);
@@ -211,19 +211,19 @@ final class ConsoleConnectionTest {
     @Test
     void browserTabCredential_requiresTheTabIdAndAnAllowedHost() throws IOException {
         String id = "0123456789abcdef".repeat(2);
-        String tab = BrowserTabKeyStore.HEADER + ": " + id + "\r\n";
+        String tab = ConsoleLoginKeyStore.HEADER + ": " + id + "\r\n";
         String own = "Host: " + host + "\r\n";
-        assertThat(headersOf(BrowserTabKeyStore.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
+        assertThat(headersOf(ConsoleLoginKeyStore.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
         String origin = "Origin: http://" + host + "\r\n";
         assertThat(headersOf(ConsoleWebSocketUpgrader.PATH + "?tab=" + id, own, origin, UPGRADE))
                 .contains("HTTP/1.1 101 ");
 
         try (Socket _ = socket) {
             connect();
-            assertThat(headersOf(BrowserTabKeyStore.PATH, own)).startsWith("HTTP/1.1 404 ");
-            assertThat(headersOf(BrowserTabKeyStore.PATH, "Host: other.example\r\n", tab))
+            assertThat(headersOf(ConsoleLoginKeyStore.PATH, own)).startsWith("HTTP/1.1 404 ");
+            assertThat(headersOf(ConsoleLoginKeyStore.PATH, "Host: other.example\r\n", tab))
                     .contains("HTTP/1.1 403 ");
-            assertThat(headersOf(BrowserTabKeyStore.PATH, own, tab))
+            assertThat(headersOf(ConsoleLoginKeyStore.PATH, own, tab))
                     .contains("HTTP/1.1 200 ", "cache-control: no-store")
                     .doesNotContainIgnoringCase("access-control");
         }

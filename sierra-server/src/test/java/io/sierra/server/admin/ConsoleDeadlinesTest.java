@@ -2,7 +2,7 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
@@ -18,7 +18,7 @@ final class ConsoleDeadlinesTest {
     void deadlines_areListedAsText_pageByPage(@TempDir Path directory) throws Exception {
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         try (HeadlessBrowser browser = new HeadlessBrowser();
-                ConsoleServer server = new ConsoleServer(directory, AccessOptions.OPEN);
+                ConsoleServer server = new ConsoleServer(directory, AccessControlOptions.OPEN);
                 RespClient client = server.client()) {
             browser.look(1400, 900, /* isDark= */ false);
             for (int i = 100; i <= 201; i++) {

@@ -2,7 +2,7 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
@@ -77,7 +77,7 @@ final class ConsoleDiagnosisTest {
 
     @BeforeEach
     void parkAnEvent() throws IOException {
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         client = server.client();
         client.call("HELLO", "3");
         client.call("EAPPEND", "order-7", "OrderPlaced", "{\"total\":12}");

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
@@ -48,7 +48,7 @@ final class ConsoleRetentionTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         client = server.client();
         for (int i = 0; i < 5; i++) {
             client.callWithText("EAPPEND", STREAM, "Named", "number " + i);
@@ -79,8 +79,7 @@ final class ConsoleRetentionTest {
                 .contains(
                         "Permanently delete 3 events?",
                         "In " + STREAM + ", versions 0 to 2 will be permanently deleted.",
-                        "2 events will remain.")
-                .contains("First upgrade all applications that append events");
+                        "2 events will remain.");
         assertThat(browser.textOf("dialog button.main:disabled")).isEqualTo("Trim 3 events");
         client.callWithText("EAPPEND", STREAM, "Named", "number 5");
         browser.type("dialog [name=stream]", STREAM);
@@ -97,9 +96,7 @@ final class ConsoleRetentionTest {
         browser.type(
                 "dialog [name=number]", "-1"); // an invalid hidden field must not block the form
         choose("dialog select", "all");
-        assertThat(browser.textOf("dialog"))
-                .contains("versions 3 to 5", "snapshots")
-                .doesNotContain("Older servers");
+        assertThat(browser.textOf("dialog")).contains("versions 3 to 5", "snapshots");
         browser.type("dialog [name=stream]", STREAM);
         browser.click("dialog button.main");
 

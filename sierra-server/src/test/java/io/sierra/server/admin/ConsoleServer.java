@@ -4,8 +4,8 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.streams.GroupOverview;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.streamgroups.StreamGroupLister;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import java.io.IOException;
@@ -22,26 +22,26 @@ final class ConsoleServer implements AutoCloseable {
     private final SierraServer server;
     private final AdminListener admin;
 
-    ConsoleServer(Path directory, AccessOptions access) throws IOException {
+    ConsoleServer(Path directory, AccessControlOptions access) throws IOException {
         this(LocalNode.open(NodeOptions.in(directory)), access);
     }
 
     /** Serves the node, and closes it with the server. */
-    ConsoleServer(Node node, AccessOptions access) throws IOException {
+    ConsoleServer(Node node, AccessControlOptions access) throws IOException {
         this(node, access, new TestServer.Settings());
     }
 
-    ConsoleServer(Node node, AccessOptions access, TestServer.Settings settings)
+    ConsoleServer(Node node, AccessControlOptions access, TestServer.Settings settings)
             throws IOException {
         this.node = node;
-        server = SierraServer.start(node, settings.toOptions(), access, /* tls= */ null);
+        server = TestServer.startOn(node, settings.toOptions(), access, /* tls= */ null);
         admin =
                 AdminListener.start(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         Set.of(),
                         node,
                         server::status,
-                        new GroupOverview(node, server.streamGroups())::nearby,
+                        new StreamGroupLister(node, server.streamGroups())::nearby,
                         server::takeOver);
     }
 

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.info.InfoReport;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.HeadlessBrowser;
@@ -42,7 +43,7 @@ final class ConsoleTest {
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         server.append(EVENTS, 300);
         browser = new HeadlessBrowser();
         browser.look(1400, 900, /* isDark= */ false);
@@ -244,7 +245,7 @@ final class ConsoleTest {
     void eventList_showsStoredEventsAndUpdatesLive() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "live-0", "Wanted", "PAYLOAD", "before");
-            browser.open(server.page() + "#/live?prefix=live-&names=Wanted");
+            browser.open(server.page() + "#/events?prefix=live-&names=Wanted");
             browser.await(".events .said", "1 event, updating live");
 
             client.call("EAPPEND", "other", "Wanted");
@@ -487,8 +488,8 @@ final class ConsoleTest {
     }
 
     @Test
-    void erasingAStream_warnsIfSnapshotsRemain(@TempDir Path directory) throws IOException {
-        AccessOptions access = new AccessOptions("open sesame", null, null, true);
+    void erasingAStream_failsIfSnapshotsWouldRemain(@TempDir Path directory) throws IOException {
+        AccessControlOptions access = new AccessControlOptions("open sesame", null, null, true);
         try (ConsoleServer protectedServer = new ConsoleServer(directory, access);
                 RespClient client = protectedServer.client()) {
             client.call("AUTH", "open sesame");
@@ -503,14 +504,17 @@ final class ConsoleTest {
             browser.await(".timeline .erase:not([hidden])", "Erase");
 
             browser.click(".timeline .erase");
+            browser.await("dialog", "user-1");
+            browser.type("dialog input", "user-1");
+            browser.click("dialog button.main");
 
-            browser.await("dialog .problem", "snapshots remain");
+            browser.await("dialog .problem", "user-1~");
         }
     }
 
     @Test
     void userWithoutPermission_seesNoEraseButton(@TempDir Path directory) throws IOException {
-        AccessOptions access = new AccessOptions("open sesame", null, null, true);
+        AccessControlOptions access = new AccessControlOptions("open sesame", null, null, true);
         try (ConsoleServer protectedServer = new ConsoleServer(directory, access);
                 RespClient client = protectedServer.client()) {
             client.call("AUTH", "open sesame");
@@ -796,7 +800,13 @@ final class ConsoleTest {
             node.join(cluster.status());
             ServerFacts facts = ServerFacts.ofStart(() -> 9090, 100, "nio");
             info =
-                    new InfoReport(facts, new ServerMetrics(List.of(), 1), node)
+                    new InfoReplyBuilder(
+                                    facts,
+                                    new ServerMetrics(
+                                            List.of(),
+                                            1,
+                                            new StateMemoryBudget(/* memoryBytes= */ 0)),
+                                    node)
                             .text(List.of("all"));
         }
         browser.open(server.page() + "#/health");
@@ -827,7 +837,7 @@ final class ConsoleTest {
 
     @Test
     void login_isRequiredAndSurvivesAReload(@TempDir Path directory) throws IOException {
-        AccessOptions access = new AccessOptions("open sesame", null, null, true);
+        AccessControlOptions access = new AccessControlOptions("open sesame", null, null, true);
         try (ConsoleServer protectedServer = new ConsoleServer(directory, access)) {
             browser.open(protectedServer.page());
             browser.await("h1", "Log in");
@@ -846,6 +856,21 @@ final class ConsoleTest {
 
             browser.clickAndAwaitLoad("#log-out");
             browser.await("h1", "Log in");
+        }
+    }
+
+    @Test
+    void login_onANodeThatLacksItsPassword_namesTheSetting(@TempDir Path directory)
+            throws IOException {
+        new ConsoleServer(directory, new AccessControlOptions("open sesame", null, null, true))
+                .close();
+        try (ConsoleServer lockedServer = new ConsoleServer(directory, AccessControlOptions.OPEN)) {
+            browser.open(lockedServer.page());
+            browser.await("h1", "Log in");
+            browser.type("input[type=password]", "open sesame");
+            browser.click(".login button");
+
+            browser.await(".login .problem", "restart the node with access.password");
         }
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
@@ -14,8 +14,9 @@ import io.sierra.server.testing.TestServer;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.backup.LastBackup;
-import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.CompressionStatus;
+import io.sierra.storage.meta.BackupTimestampFiles;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -53,7 +54,7 @@ final class MaintenanceStatusTest {
         TestServer.Settings settings = new TestServer.Settings();
         settings.memberTimeoutMillis = 100;
         node = LocalNode.open(options);
-        server = new ConsoleServer(node, AccessOptions.OPEN, settings);
+        server = new ConsoleServer(node, AccessControlOptions.OPEN, settings);
         client = server.client();
         first = server.client();
         second = server.client();
@@ -69,7 +70,7 @@ final class MaintenanceStatusTest {
 
     /** Creates an old backup, two pending erasures, a timed-out member and a stalled member. */
     private void createProblems() throws Exception {
-        LastBackup.note(directory, backup);
+        new BackupTimestampFiles(directory).record(backup);
         for (String stream : new String[] {"a", "b"}) {
             client.call("EAPPEND", stream, "E", "PAYLOAD", "secret");
             assertThat(client.call("EERASE", stream, "-", "+")).doesNotStartWith("-");
@@ -214,7 +215,10 @@ final class MaintenanceStatusTest {
             throws Exception {
         assertThat(metrics()).contains("\nsierradb_archive_failing 0.0\n");
 
-        node.startArchive(new ArchiveOptions(mountPoint.toString(), Duration.ZERO));
+        node.maintenance()
+                .startArchive(
+                        new ArchiveOptions(mountPoint.toString(), Duration.ZERO),
+                        ArchiveGracePeriod.DEFAULT.grace());
 
         RealCluster.await(
                 "it is missed", () -> metrics().contains("\nsierradb_archive_failing 1.0\n"));
@@ -235,7 +239,7 @@ final class MaintenanceStatusTest {
         stop();
         StoreOptions store = StoreOptions.defaults().withSegmentSizeBytes(128 << 10);
         start(NodeOptions.in(other).withStore(store));
-        node.startCompression(SegmentCodec.ZSTD);
+        node.maintenance().startCompression(SegmentCodec.ZSTD);
         for (int stored = 0; stored < 5; ) { // two fit into a segment
             stored += client.call("EAPPEND", "a", "E", "x".repeat(50_000)).startsWith("-") ? 0 : 1;
         }

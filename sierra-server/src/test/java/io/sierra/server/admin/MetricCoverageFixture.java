@@ -1,31 +1,36 @@
 package io.sierra.server.admin;
 
 import io.sierra.cluster.BlockingAppend;
-import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
-import io.sierra.cluster.ScrubStatus;
+import io.sierra.cluster.scrub.ScrubStatus;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
+import io.sierra.groups.GroupManager;
+import io.sierra.groups.GroupStateCodec;
+import io.sierra.groups.state.ConsumerGroup;
+import io.sierra.groups.state.GroupFilter;
+import io.sierra.groups.state.GroupPartitionState;
+import io.sierra.groups.state.MemberStall;
+import io.sierra.groups.state.MemberState;
+import io.sierra.groups.state.MemberTimeout;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.cli.store.StandbyMetricsFile;
-import io.sierra.server.connection.FrontEndStatus;
-import io.sierra.server.groups.Group;
-import io.sierra.server.groups.GroupText;
-import io.sierra.server.groups.Groups;
+import io.sierra.server.connection.ClientListenerStatus;
+import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.info.ServerMetrics;
-import io.sierra.server.internal.PollerStatus;
-import io.sierra.server.internal.StateBudget;
-import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.state.StateMemoryBudget;
+import io.sierra.server.streamgroups.GroupStatus;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
-import io.sierra.storage.backup.internal.BackupKind;
-import io.sierra.storage.backup.internal.BackupTimes;
+import io.sierra.storage.meta.BackupKind;
+import io.sierra.storage.meta.BackupTimestampFiles;
+import io.sierra.tools.store.StandbyRestoreMetricsFile;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +49,7 @@ public final class MetricCoverageFixture {
     /** Returns the metrics file of a standby. */
     public static String ofStandby(Path directory) throws IOException {
         Path file = directory.resolve("standby.prom");
-        new StandbyMetricsFile(file, directory).createIfMissing();
+        new StandbyRestoreMetricsFile(file, directory).createIfMissing();
         return Files.readString(file);
     }
 
@@ -53,14 +58,15 @@ public final class MetricCoverageFixture {
         TestTlsIdentity identity = TestTlsIdentity.create(directory, "server");
         TlsContext tls =
                 TlsContext.of(new TlsFiles(identity.certificate(), identity.key(), null, null));
-        ServerMetrics metrics = new ServerMetrics(List.of("ping"), 1, new StateBudget(1 << 20));
+        ServerMetrics metrics =
+                new ServerMetrics(List.of("ping"), 1, new StateMemoryBudget(1 << 20));
         metrics.loop(0).onFinished(0, 1, /* failed= */ true);
         metrics.onError("ERR x");
-        PollerStatus.Origin origin = new PollerStatus.Origin(1, "", "default");
+        FeedConsumerStatus.Origin origin = new FeedConsumerStatus.Origin(1, "", "default");
         metrics.pollers()
                 .named()
                 .update(
-                        new PollerStatus(
+                        new FeedConsumerStatus(
                                 "p",
                                 /* group= */ null,
                                 origin,
@@ -69,7 +75,7 @@ public final class MetricCoverageFixture {
                                 0,
                                 /* isPolling= */ true,
                                 0));
-        FrontEndStatus frontEnd = new FrontEndStatus(metrics, 1, 0, 0, 1, tls);
+        ClientListenerStatus frontEnd = new ClientListenerStatus(metrics, 1, 0, 0, 1, tls);
         try (FakeNode member = new FakeNode();
                 LocalNode real = LocalNode.open(NodeOptions.in(directory.resolve("store")))) {
             ClusterStatusFixture cluster = new ClusterStatusFixture();
@@ -77,7 +83,7 @@ public final class MetricCoverageFixture {
             member.join(cluster.status());
             member.reportScrub(new ScrubStatus("waiting", 0, 0, 1, 1_000, 0, ""));
             appendTroubledGroup(real);
-            BackupTimes backups = new BackupTimes(directory.resolve("store"));
+            BackupTimestampFiles backups = new BackupTimestampFiles(directory.resolve("store"));
             backups.record(BackupKind.DIR, Instant.now());
             backups.retire(BackupKind.ADDRESS, Instant.now());
             return pageOf(member, frontEnd) + pageOf(real, frontEnd);
@@ -87,36 +93,37 @@ public final class MetricCoverageFixture {
     /** Stores a consumer group with a stalled member on this node and a past member timeout. */
     private static void appendTroubledGroup(Node node) {
         long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
-        Group group =
-                new Group(
-                        new Group.Filter(List.of(), ""),
+        ConsumerGroup group =
+                new ConsumerGroup(
+                        GroupFilter.ALL,
                         /* generation= */ 0,
                         List.of(
-                                new Group.Member(
+                                new MemberState(
                                         UUID.randomUUID(),
                                         "a",
                                         0,
                                         startMillis,
-                                        new Group.Hang("a", 1),
+                                        new MemberStall("a", 1),
                                         Set.of())),
                         Collections.nCopies(
                                 node.partitioning().partitionCount(),
-                                new Group.Share(0, /* owner= */ null)),
-                        new Group.Timeout("b", 1));
-        StreamId stream = Groups.streamOf("g");
+                                new GroupPartitionState(0, /* owner= */ null)),
+                        new MemberTimeout("b", 1),
+                        /* maxDeliveries= */ 0);
+        StreamId stream = GroupManager.streamOf("g");
         NewEvent event =
                 new NewEvent(
                         stream,
-                        Groups.STATE_NAMES.getFirst(),
+                        GroupManager.STATE_NAMES.getFirst(),
                         /* id= */ null,
                         ExpectedVersion.empty(),
                         NewEvent.NOW,
-                        GroupText.write(group),
+                        GroupStateCodec.write(group),
                         /* metadata= */ new byte[0]);
         BlockingAppend.to(node, new Command.Append(stream.defaultPartitionKey(), event));
     }
 
-    private static String pageOf(Node node, FrontEndStatus frontEnd) throws IOException {
+    private static String pageOf(Node node, ClientListenerStatus frontEnd) throws IOException {
         GroupStatus workers = new GroupStatus(StreamId.of("s"), "g", 0, 0, 0, 0, 0);
         AdminResponse page =
                 new MetricsEndpoint(node, () -> frontEnd, () -> List.of(workers))

@@ -3,7 +3,7 @@ package io.sierra.server.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
@@ -37,7 +37,7 @@ final class StreamGroupOverviewTest {
     /** Adds seven entries, delivers three and parks two of those, then restarts the server. */
     @BeforeEach
     void start() throws IOException {
-        try (ConsoleServer before = new ConsoleServer(directory, AccessOptions.OPEN);
+        try (ConsoleServer before = new ConsoleServer(directory, AccessControlOptions.OPEN);
                 RespClient worker = before.client()) {
             for (int i = 0; i < 7; i++) {
                 ids.add(
@@ -59,7 +59,7 @@ final class StreamGroupOverviewTest {
                                     ids.get(1)))
                     .isEqualTo(":2\r\n");
         }
-        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         client = server.client();
     }
 

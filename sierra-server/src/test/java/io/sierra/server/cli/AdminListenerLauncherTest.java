@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.sierra.server.cli.ServerLauncher.RunningServer;
-import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.server.config.Host;
 import io.sierra.server.config.HostAndPort;
+import io.sierra.server.config.HostEnvironment;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.SettingsLoader;
 import io.sierra.server.testing.RespClient;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,7 +35,7 @@ final class AdminListenerLauncherTest {
         Map<String, String> environment = new HashMap<>();
         environment.put("SIERRA_DIR", directory.resolve("store").toString());
         environment.put("SIERRA_SEGMENT_SIZE_BYTES", "128KB");
-        Host host = new Host(environment, directory, directory, "Linux", 2);
+        HostEnvironment host = new HostEnvironment(environment, directory, directory, "Linux", 2);
         return SettingsLoader.load(host, null, flags).settings();
     }
 

@@ -1,7 +1,7 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
+import io.sierra.tools.CommandFailedException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ public record CommandLineResult(int exitCode, String out, String err) {
         StringWriter err = new StringWriter();
         CommandLineRunner program =
                 new CommandLineRunner(
-                        new Host(environment, home, home, "Linux", 2),
+                        new HostEnvironment(environment, home, home, "Linux", 2),
                         launcher,
                         stopSignal,
                         new PrintWriter(out),

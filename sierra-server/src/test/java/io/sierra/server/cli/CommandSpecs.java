@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +24,8 @@ public final class CommandSpecs {
     }
 
     static CommandLine parserFor(String... arguments) {
-        Host host = new Host(Map.of(), Path.of("."), Path.of("."), "Linux", 2);
+        HostEnvironment host =
+                new HostEnvironment(Map.of(), Path.of("."), Path.of("."), "Linux", 2);
         ServerLauncher none =
                 _ -> {
                     throw new IllegalStateException("nothing is started here");

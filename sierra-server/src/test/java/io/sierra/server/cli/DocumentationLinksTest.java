@@ -29,6 +29,7 @@ class DocumentationLinksTest {
                     "config",
                     "deploy",
                     "docker",
+                    "sierra-backup/src",
                     "sierra-bench/src",
                     "sierra-cluster/src",
                     "sierra-dist/src",

@@ -241,7 +241,14 @@ final class DocumentedCommandLinesTest {
             }
         }
         for (String module :
-                List.of("storage", "cluster", "server-common", "groups", "tools", "server")) {
+                List.of(
+                        "storage",
+                        "backup",
+                        "cluster",
+                        "server-common",
+                        "groups",
+                        "tools",
+                        "server")) {
             for (Path file : filesIn("sierra-" + module + "/src/main/java", ".*\\.java")) {
                 String source = Files.readString(file).replaceAll("'(sierradb [^']*)'", "`$1`");
                 if (source.contains("--") || source.contains("sierradb ")) {

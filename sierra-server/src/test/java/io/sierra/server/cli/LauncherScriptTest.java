@@ -349,11 +349,10 @@ final class LauncherScriptTest {
                 .contains("=" + project.resolve("sierra-server.jsa").toRealPath());
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"main", "compat"})
-    void sourceIsNewer_buildsOnce(String sourceRoot) throws Exception {
+    @Test
+    void sourceIsNewer_buildsOnce() throws Exception {
         build();
-        Path source = source("sierra-storage/src/" + sourceRoot + "/java/New.java");
+        Path source = source("sierra-storage/src/main/java/New.java");
         Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(-1)));
         Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(-9)));
 

@@ -3,20 +3,20 @@ package io.sierra.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.server.cli.ServerLauncher.RunningServer;
-import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.server.config.Host;
+import io.sierra.server.config.DefaultRespVersion;
+import io.sierra.server.config.HostEnvironment;
 import io.sierra.server.config.Settings;
 import io.sierra.server.config.SettingsLoader;
-import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.agent.SyncPolicy;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -76,10 +76,9 @@ final class NodeLauncherTest {
                         "SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0",
                         "SIERRA_SEGMENT_SIZE_BYTES", "128KB",
                         "SIERRA_ACCESS_PASSWORD", "hatter");
-        Host host = new Host(environment, directory, directory, "Linux", 2);
+        HostEnvironment host = new HostEnvironment(environment, directory, directory, "Linux", 2);
 
-        try (var server =
-                        new NodeLauncher().launch(SettingsLoader.loadConfig(host, null, Map.of()));
+        try (var server = new NodeLauncher().launch(SettingsLoader.load(host, null, Map.of()));
                 RespClient client = clientOf(server)) {
             client.call("HELLO", "3", "AUTH", "default", "hatter");
             client.call("CONFIG", "SET", "slowlog-max-len", "7");
@@ -250,27 +249,28 @@ final class NodeLauncherTest {
         assertThat(node.writerThreads()).isEqualTo(1);
 
         FrontEndOptions frontEnd = NodeLauncher.frontEndOptions(settings);
-        assertThat(frontEnd.eventLoops()).isEqualTo(7);
-        assertThat(frontEnd.readerThreads()).isEqualTo(5);
-        assertThat(frontEnd.defaultProtocol()).isEqualTo(DefaultProtocol.RESP3);
-        assertThat(frontEnd.strictVersioning()).isTrue();
-        assertThat(frontEnd.respLimits().maxBulkBytes()).isEqualTo(11 << 10);
-        assertThat(frontEnd.respLimits().maxRequestBytes()).isEqualTo(12 << 10);
-        assertThat(frontEnd.respLimits().maxArrayLength()).isEqualTo(130);
-        assertThat(frontEnd.respLimits().maxNestingDepth()).isEqualTo(14);
-        assertThat(frontEnd.respLimits().maxInlineBytes()).isEqualTo(150);
-        assertThat(frontEnd.maxConnections()).isEqualTo(16);
-        assertThat(frontEnd.maxInFlight()).isEqualTo(17);
-        assertThat(frontEnd.maxInFlightBytes()).isEqualTo(180 << 10);
-        assertThat(frontEnd.outputHighBytes()).isEqualTo(190 << 10);
-        assertThat(frontEnd.memoryBytes()).isEqualTo(21 << 20);
-        assertThat(frontEnd.pageBytes()).isEqualTo(20 << 10);
-        assertThat(frontEnd.maxBlockMillis()).isEqualTo(23);
-        assertThat(frontEnd.memberTimeoutMillis()).isEqualTo(47);
-        assertThat(frontEnd.idsLikeOptions()).containsExactlyInAnyOrder("PAYLOADS", "FORM");
-        assertThat(frontEnd.keepaliveSeconds()).isEqualTo(24);
-        assertThat(frontEnd.slowerThanMicros()).isEqualTo(-1);
-        assertThat(frontEnd.slowLogLength()).isEqualTo(25);
+        assertThat(frontEnd.listener().eventLoops()).isEqualTo(7);
+        assertThat(frontEnd.reads().threads()).isEqualTo(5);
+        assertThat(frontEnd.requests().defaultProtocol()).isEqualTo(DefaultRespVersion.RESP3);
+        assertThat(frontEnd.requests().strictVersioning()).isTrue();
+        assertThat(frontEnd.requests().respLimits().maxBulkBytes()).isEqualTo(11 << 10);
+        assertThat(frontEnd.requests().respLimits().maxRequestBytes()).isEqualTo(12 << 10);
+        assertThat(frontEnd.requests().respLimits().maxArrayLength()).isEqualTo(130);
+        assertThat(frontEnd.requests().respLimits().maxNestingDepth()).isEqualTo(14);
+        assertThat(frontEnd.requests().respLimits().maxInlineBytes()).isEqualTo(150);
+        assertThat(frontEnd.listener().maxConnections()).isEqualTo(16);
+        assertThat(frontEnd.buffers().maxInFlight()).isEqualTo(17);
+        assertThat(frontEnd.buffers().maxInFlightBytes()).isEqualTo(180 << 10);
+        assertThat(frontEnd.buffers().outputHighBytes()).isEqualTo(190 << 10);
+        assertThat(frontEnd.buffers().memoryBytes()).isEqualTo(21 << 20);
+        assertThat(frontEnd.reads().pageBytes()).isEqualTo(20 << 10);
+        assertThat(frontEnd.reads().maxBlockMillis()).isEqualTo(23);
+        assertThat(frontEnd.groups().memberTimeoutMillis()).isEqualTo(47);
+        assertThat(frontEnd.requests().idsLikeOptions())
+                .containsExactlyInAnyOrder("PAYLOADS", "FORM");
+        assertThat(frontEnd.listener().keepaliveSeconds()).isEqualTo(24);
+        assertThat(frontEnd.slowLog().slowerThanMicros()).isEqualTo(-1);
+        assertThat(frontEnd.slowLog().maxLength()).isEqualTo(25);
     }
 
     @Test
@@ -298,8 +298,9 @@ final class NodeLauncherTest {
                                 List.of("127.0.0.1:7000", "[::1]:7001"),
                                 /* multicast= */ false,
                                 keys,
-                                16 << 20,
+                                /* moveBytesPerSecond= */ 0,
                                 "127.0.0.1:9",
+                                /* tlsAddress= */ "",
                                 ServerFacts.productVersion(),
                                 Duration.ofMillis(700)));
 
@@ -332,7 +333,7 @@ final class NodeLauncherTest {
 
     private static ClusterOptions clusterOptions(Settings settings) {
         Settings.Cluster cluster = Objects.requireNonNull(settings.cluster());
-        return NodeLauncher.clusterOptions(settings, cluster, cluster.moveBytesPerSecond());
+        return NodeLauncher.clusterOptions(settings, cluster);
     }
 
     /** A node listens on the configured cluster port and on that port plus 97. */
@@ -390,13 +391,15 @@ final class NodeLauncherTest {
             int buckets = created.equals(automatic) ? 1 : 3;
             Settings first = settings(created);
             try (ServerLauncher.RunningServer _ = TestLauncher.launch(first)) {
-                assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
+                assertThat(StoreMetadata.readIfPresent(directory).map(StoreMetadata::bucketCount))
+                        .hasValue(buckets);
             }
             Settings later =
                     settings(Map.of("SIERRA_BUCKET_COUNT", "auto", "SIERRA_THREADS_WRITE", "2"));
             assertThat(later.bucket().count()).isEqualTo(buckets);
             try (ServerLauncher.RunningServer _ = TestLauncher.launch(later)) {
-                assertThat(EventStore.bucketCount(directory)).hasValue(buckets);
+                assertThat(StoreMetadata.readIfPresent(directory).map(StoreMetadata::bucketCount))
+                        .hasValue(buckets);
             }
             deleteDirectory();
         }
@@ -459,7 +462,7 @@ final class NodeLauncherTest {
     }
 
     private Settings load(Map<String, String> environment) throws Exception {
-        Host host = new Host(environment, directory, directory, "Linux", 2);
+        HostEnvironment host = new HostEnvironment(environment, directory, directory, "Linux", 2);
         return SettingsLoader.load(host, null, Map.of()).settings();
     }
 }

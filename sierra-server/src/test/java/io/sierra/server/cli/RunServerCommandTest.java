@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.config.ServerConfig;
 import io.sierra.server.config.Settings;
-import io.sierra.server.config.internal.ServerConfig;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.agent.SyncPolicy;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.tools.CommandFailedException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +54,7 @@ final class RunServerCommandTest {
     void stopListening() {
         logger().detachAppender(log);
         logger().setAdditive(true);
-        LogControl.apply(LogControl.LevelDirective.parse("info"));
+        RuntimeLogSettings.apply(RuntimeLogSettings.LevelDirective.parse("info"));
     }
 
     @Test
@@ -170,6 +171,47 @@ final class RunServerCommandTest {
         assertThat(level.exitCode()).isEqualTo(2);
         assertThat(level.err()).contains("'loud' must be a level or target=level");
         assertThat(calls).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    -debug                    | unknown command or flag '-debug'
+                    -dir=data                 | unknown command or flag '-dir=data'
+                    restore,x,-drill          | unknown flag '-drill'
+                    export,-output=x          | unknown flag '-output=x'
+                    --dir,verify              | if 'verify' is the value, write --dir=verify
+                    -d,help                   | --dir has no value before the command help
+                    --node-zone,stats         | --node-zone has no value before the command stats
+                    --dir,                    | the value of --dir is empty
+                    --peers,                  | the value of --peers is empty
+                    backup,                   | the value of TARGET is empty
+                    --dir,--foo               | if that is the name, write './--foo'
+                    --dir,-                   | must not start with -
+                    --node-zone,--foo         | must not start with -
+                    restore,x,--dir,--dril    | must not start with -
+                    --dir,--foo,restore,x     | must not start with -
+                    export,--output,--foo     | must not start with -
+                    --dir=~/data              | must not start with ~
+                    --dir,${DATA}             | must not start with $
+                    """)
+    void mistypedFlag_isAUsageError(String words, String problem) {
+        CommandLineResult run = run(words.split(",", -1));
+
+        assertThat(run.err()).contains(problem);
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(calls).isEmpty();
+        assertThat(home).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--dir=verify, verify", "--dir ./verify, verify", "-d ./-x, -x", "-d=data, data"})
+    void unusualDirectoryName_canBeWrittenExplicitly(String line, String directory) {
+        assertThat(run(line.split(" ")).exitCode()).isZero();
+        assertThat(launched.getFirst().directory()).isEqualTo(home.resolve(directory));
     }
 
     @Test

@@ -3,9 +3,9 @@ package io.sierra.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.server.config.Host;
+import io.sierra.server.config.HostEnvironment;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.tools.CommandFailedException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +79,7 @@ final class ServerArgumentsTest {
                         Map.entry("network.client_address", "0.0.0.0:1"));
         assertThat(arguments.configFile()).isEqualTo(Path.of("my.toml"));
         assertThat(arguments.log())
-                .containsExactly(new LogControl.LevelDirective("sierradb", "warn"));
+                .containsExactly(new RuntimeLogSettings.LevelDirective("sierradb", "warn"));
     }
 
     @Test
@@ -118,6 +118,11 @@ final class ServerArgumentsTest {
         assertThat(ServerArguments.parse(line.split(" "))).isNull();
     }
 
+    @Test
+    void commands_areThoseOfPicocli() {
+        assertThat(ServerArguments.COMMANDS).isEqualTo(commandLine().getSubcommands().keySet());
+    }
+
     /** The fast parser must give the same result as picocli whenever it accepts a command line. */
     @Test
     void parse_agreesWithPicocli() {
@@ -150,17 +155,21 @@ final class ServerArgumentsTest {
 
     /** Parses with picocli; returns null if the arguments would not start a server. */
     private static @Nullable ServerArguments readByPicocli(String... words) {
-        Path home = Path.of("/nowhere");
-        Host host = new Host(Map.of(), home, home, "Linux", 2);
-        CommandLine commandLine =
-                CommandLineFactory.create(
-                        host, new RunServerCommand(host, NO_LAUNCHER, new StopSignal()));
+        CommandLine commandLine = commandLine();
         try {
             ParseResult parsed = commandLine.parseArgs(words);
+            MistypedValueCheck.check(parsed);
             boolean isStart = !parsed.isUsageHelpRequested() && !parsed.hasSubcommand();
             return isStart ? CommandLineFactory.arguments(commandLine) : null;
         } catch (ParameterException _) {
             return null;
         }
+    }
+
+    private static CommandLine commandLine() {
+        Path home = Path.of("/nowhere");
+        HostEnvironment host = new HostEnvironment(Map.of(), home, home, "Linux", 2);
+        return CommandLineFactory.create(
+                host, new RunServerCommand(host, NO_LAUNCHER, new StopSignal()));
     }
 }

@@ -2,8 +2,8 @@ package io.sierra.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.storage.WrongSettingException;
+import io.sierra.storage.meta.WrongSettingException;
+import io.sierra.tools.CommandFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

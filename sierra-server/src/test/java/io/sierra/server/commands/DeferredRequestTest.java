@@ -4,7 +4,7 @@ import static io.sierra.server.testing.RespClient.request;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
@@ -32,7 +32,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     /** A key check asks for the ends of the braced key's and the default key's partitions. */
     private static final int KEY_CHECK_REQUESTS = 2;
 
-    private final BlockingQueue<LatestEnd> readIndexRequests = new LinkedBlockingQueue<>();
+    private final BlockingQueue<ReadIndexCallback> readIndexRequests = new LinkedBlockingQueue<>();
 
     @Override
     protected TestServer newServer() throws IOException {
@@ -46,7 +46,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
         client.call("HELLO", "3");
     }
 
-    private LatestEnd nextReadIndexRequest() throws InterruptedException {
+    private ReadIndexCallback nextReadIndexRequest() throws InterruptedException {
         return requireNonNull(readIndexRequests.poll(30, TimeUnit.SECONDS), "no request arrived");
     }
 
@@ -71,7 +71,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void append_waitsForTheReadIndexOfAnEarlierRead() throws Exception {
         client.sendRaw(request("ESVER", "later") + APPEND + request("PING"));
-        LatestEnd leader = nextReadIndexRequest();
+        ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
         leader.found(1, null);
 
@@ -83,7 +83,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void exec_waitsForTheReadIndexOfAnEarlierRead() throws Exception {
         client.sendRaw(request("ESVER", "later") + request("MULTI") + APPEND + request("EXEC"));
-        LatestEnd leader = nextReadIndexRequest();
+        ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
         leader.found(0, new Failure.PartitionUnreachable(0));
 
@@ -96,7 +96,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void keyCheck_blocksLaterRequests() throws Exception {
         client.sendRaw(BRACED_APPEND + APPEND);
-        LatestEnd leader = nextReadIndexRequest();
+        ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
         leader.found(0, null);
         answerReadIndexRequests(KEY_CHECK_REQUESTS - 1);
@@ -119,7 +119,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void passedKeyCheck_isNotRepeatedAfterAnotherWait() throws Exception {
         client.sendRaw(request("ESVER", "later") + BRACED_APPEND + APPEND);
-        LatestEnd leaderOfRead = nextReadIndexRequest();
+        ReadIndexCallback leaderOfRead = nextReadIndexRequest();
         answerReadIndexRequests(KEY_CHECK_REQUESTS);
         assertAppendWaits();
         leaderOfRead.found(1, null);
@@ -134,11 +134,11 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     void pollsFromLatest_eachWaitForEarlierRequestsAndThenForTheLeader() throws Exception {
         String poll = request("EPREAD", "PARTITIONS", "3", "$");
         client.sendRaw(request("ESVER", "later") + poll + poll + APPEND);
-        LatestEnd leaderOfRead = nextReadIndexRequest();
+        ReadIndexCallback leaderOfRead = nextReadIndexRequest();
         assertAppendWaits();
         assertThat(readIndexRequests).isEmpty();
         leaderOfRead.found(1, null);
-        answerReadIndexRequests(2);
+        answerReadIndexRequests(4); // each poll: for LATEST, and for the empty reply
 
         assertThat(client.readFrame()).isEqualTo(":0\r\n");
         assertThat(client.readFrame()).doesNotStartWith("-").isEqualTo(client.readFrame());
@@ -149,7 +149,7 @@ class DeferredRequestTest extends AbstractServerTest<TestServer> {
     @Test
     void asynchronousCommand_blocksLaterRequests() throws Exception {
         client.sendRaw(request("ERETAIN") + APPEND);
-        LatestEnd leader = nextReadIndexRequest();
+        ReadIndexCallback leader = nextReadIndexRequest();
         assertAppendWaits();
         leader.found(0, null);
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.connection.DefaultProtocol;
+import io.sierra.server.config.DefaultRespVersion;
 import io.sierra.server.spec.ArgumentSpec;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
@@ -71,7 +71,8 @@ final class LongArgumentErrorTest {
 
     /** Starts a server on which "1" is a valid stream, group, consumer, number and entry id. */
     private static RealServer newServer() throws IOException {
-        RealServer server = new RealServer(settings -> settings.protocol = DefaultProtocol.RESP3);
+        RealServer server =
+                new RealServer(settings -> settings.protocol = DefaultRespVersion.RESP3);
         try (RespClient client = server.connect()) {
             assertThat(client.call("XGROUP", "CREATE", "1", "1", "0", "MKSTREAM"))
                     .isEqualTo("+OK\r\n");

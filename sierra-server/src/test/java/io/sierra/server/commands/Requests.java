@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
@@ -20,8 +20,9 @@ public final class Requests {
 
     public static final String ABOUT_UUIDS = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
-    public static final WordOptions DEFAULT =
-            new WordOptions(/* strictVersioning= */ false, Set.of(), () -> KeyRule.TAG);
+    public static final CommandParserOptions DEFAULT =
+            new CommandParserOptions(
+                    /* strictVersioning= */ false, Set.of(), () -> PartitionKeyRule.TAG);
 
     private static final String INVALID = "INVALIDARG ";
 
@@ -29,18 +30,22 @@ public final class Requests {
 
     private Requests() {}
 
-    public static Words words(String line) {
+    public static ArgumentCursor words(String line) {
         return words(line, DEFAULT);
     }
 
-    public static Words words(String line, WordOptions options) {
-        String[] words = line.split(" ", -1);
+    public static ArgumentCursor words(String line, CommandParserOptions options) {
+        return words(line.split(" ", -1), options);
+    }
+
+    public static ArgumentCursor words(String[] words, CommandParserOptions options) {
         Arguments request = Arguments.of(words[0], Arrays.copyOfRange(words, 1, words.length));
         return words(request, options);
     }
 
-    private static Words words(Arguments request, WordOptions options) {
-        return new Words(Objects.requireNonNull(TABLE.find(request.text(0))), request, options);
+    private static ArgumentCursor words(Arguments request, CommandParserOptions options) {
+        return new ArgumentCursor(
+                Objects.requireNonNull(TABLE.find(request.text(0))), request, options);
     }
 
     public static Request parse(String line) {
@@ -52,7 +57,7 @@ public final class Requests {
     }
 
     @SuppressWarnings("NullAway") // parsing does not use the client
-    public static Request parse(Words words) {
+    public static Request parse(ArgumentCursor words) {
         return CommandEntry.of(0, Objects.requireNonNull(TABLE.find(words.command())))
                 .command()
                 .parse(words, null);
@@ -63,7 +68,7 @@ public final class Requests {
         return refusal(words(line));
     }
 
-    public static String refusal(Words words) {
+    public static String refusal(ArgumentCursor words) {
         String text = catchThrowableOfType(RefusedException.class, () -> parse(words)).text();
         assertThat(text).startsWith(INVALID);
         return text.substring(INVALID.length());

@@ -150,7 +150,7 @@ class RustProtocolCompatibilityTest {
         if (request.refusal() != null) {
             return "-" + request.refusal();
         }
-        return request.isNamed("PING") && request.count() == 1
+        return request.is(0, "PING") && request.count() == 1
                 ? "OK Ping"
                 : "request " + request.text(0) + ", " + request.count() + " words";
     }

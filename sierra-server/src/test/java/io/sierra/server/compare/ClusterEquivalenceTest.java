@@ -2,9 +2,9 @@ package io.sierra.server.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -144,7 +144,7 @@ class ClusterEquivalenceTest {
         void checkSystemStreams() throws IOException {
             List<String> commands = new ArrayList<>();
             for (int id = 0; id < PARTITIONING.partitionCount(); id++) {
-                long lowOfPartition = OwnStreams.keyOfOrders(id).leastSignificantBits();
+                long lowOfPartition = SystemStreams.keyOfOrders(id).leastSignificantBits();
                 String key = " PARTITION_KEY " + new PartitionKey(0, lowOfPartition);
                 commands.addAll(List.of("EAPPEND last A" + key, "EERASE last - +" + key));
             }

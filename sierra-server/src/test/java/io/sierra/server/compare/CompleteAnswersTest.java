@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.cluster.membership.Identity;
-import io.sierra.cluster.membership.internal.LostDisks;
+import io.sierra.cluster.membership.LostDisks;
+import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.partition.Member;
-import io.sierra.protocol.id.OwnStreams;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.internal.PartitionEnds;
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -160,7 +160,9 @@ final class CompleteAnswersTest {
         try (RealCluster cluster = new RealCluster(directory, 5, 3)) {
             // Without cached users, a node that restarts alone would reject every command.
             cluster.access =
-                    node -> new AccessOptions(null, null, directory.resolve("users" + node), false);
+                    node ->
+                            new AccessControlOptions(
+                                    null, null, directory.resolve("users" + node), false);
             cluster.startAll();
             fill(cluster.connect(0));
             for (int node = 0; node < 5; node++) {
@@ -176,8 +178,7 @@ final class CompleteAnswersTest {
             cluster.appendTimeout = Duration.ofMillis(500);
             cluster.start(0);
             check(cluster, 1, "restarted alone");
-            assertThat(run(cluster.connect(0), "DBSIZE").getFirst())
-                    .startsWith("-TRYAGAIN partition");
+            assertThat(run(cluster.connect(0), "DBSIZE").getFirst()).startsWith("-TRYAGAIN ");
             assertThat(run(cluster.connect(0), "INFO persistence").getFirst())
                     .containsPattern("partitions_unreachable:[1-7]");
             assertThat(run(cluster.connect(0), "EERASED").getFirst())
@@ -192,7 +193,7 @@ final class CompleteAnswersTest {
                     () ->
                             IntStream.range(0, 3)
                                     .mapToObj(cluster::node)
-                                    .allMatch(PartitionEnds::areKnown));
+                                    .allMatch(KnownPartitionEndsCheck::areKnown));
             check(cluster, 3, "restarted with two nodes down");
 
             IntStream.range(0, 3).forEach(cluster::stop);
@@ -208,7 +209,7 @@ final class CompleteAnswersTest {
 
     private static void declareLost(Path data) throws IOException {
         try (Device device = FileDevice.open(data)) {
-            Identity identity = Identity.read(device);
+            NodeIdentity identity = NodeIdentity.read(device);
             new LostDisks(Set.of(new Member(identity.nodeIndex(), identity.incarnation())))
                     .write(device);
         }
@@ -276,7 +277,8 @@ final class CompleteAnswersTest {
     }
 
     private static String keyOf(int partitionId) {
-        return new UUID(0, OwnStreams.keyOfOrders(partitionId).leastSignificantBits()).toString();
+        return new UUID(0, SystemStreams.keyOfOrders(partitionId).leastSignificantBits())
+                .toString();
     }
 
     /** Runs commands up to the first error, and closes the client. An arrow selects a field. */

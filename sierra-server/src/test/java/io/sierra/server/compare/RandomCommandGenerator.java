@@ -1,8 +1,8 @@
 package io.sierra.server.compare;
 
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +53,7 @@ final class RandomCommandGenerator {
         this.tag = "{" + name + "}";
         this.key = StreamId.of(name).defaultPartitionKey().toString();
         this.partition = Integer.toString(partitionId);
-        this.keyOfOrders = OwnStreams.keyOfOrders(partitionId).toString();
+        this.keyOfOrders = SystemStreams.keyOfOrders(partitionId).toString();
     }
 
     /** Returns a random command that may change events, but not connection or server state. */

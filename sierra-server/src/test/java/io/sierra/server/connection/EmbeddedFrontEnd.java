@@ -6,14 +6,17 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.sierra.cluster.Node;
-import io.sierra.server.access.Access;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.commands.Commands;
-import io.sierra.server.groups.Groups;
-import io.sierra.server.info.InfoReport;
+import io.sierra.groups.GroupManager;
+import io.sierra.server.access.AccessControl;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.commands.CommandRegistry;
+import io.sierra.server.config.ConfigGetValues;
+import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.state.StateMemoryBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
@@ -24,19 +27,40 @@ public final class EmbeddedFrontEnd {
             new UnpooledByteBufAllocator(
                     /* preferDirect= */ false, /* disableLeakDetector= */ true);
 
-    private final FrontEnd frontEnd;
+    private final ConnectionServices frontEnd;
     private final CompletionQueue completions;
 
-    public EmbeddedFrontEnd(Groups groups, EventLoop eventLoop) throws IOException {
+    public EmbeddedFrontEnd(GroupManager groups, EventLoop eventLoop) throws IOException {
         Node node = groups.node();
         FrontEndOptions options = FrontEndOptions.defaultsAt(new InetSocketAddress(0));
-        ServerMetrics metrics = new ServerMetrics(TABLE.names(), /* loopCount= */ 1);
-        ServerFacts facts = ServerFacts.ofStart(() -> 0, options.maxConnections(), "embedded");
-        InfoReport info = new InfoReport(facts, metrics, node);
-        Commands commands = new Commands(TABLE, options, node::keyRule, facts, info, groups);
-        Access access = Access.open(node, AccessOptions.OPEN, TABLE);
+        ServerMetrics metrics =
+                new ServerMetrics(
+                        TABLE.names(),
+                        /* loopCount= */ 1,
+                        new StateMemoryBudget(/* memoryBytes= */ 0));
+        ServerFacts facts =
+                ServerFacts.ofStart(() -> 0, options.listener().maxConnections(), "embedded");
+        InfoReplyBuilder info = new InfoReplyBuilder(facts, metrics, node);
+        CommandRegistry commands =
+                new CommandRegistry(
+                        TABLE,
+                        options,
+                        node::keyRule,
+                        facts,
+                        info,
+                        groups,
+                        RetentionOptions.DEFAULT,
+                        ConfigGetValues.NONE,
+                        new StateMemoryBudget(options.buffers().memoryBytes()));
+        AccessControl access =
+                AccessControl.open(
+                        node,
+                        AccessControlOptions.OPEN,
+                        /* readsLocally= */ false,
+                        TABLE,
+                        new StateMemoryBudget(Long.MAX_VALUE));
         access.close(); // only stops the polling for changed users
-        frontEnd = FrontEnd.of(node, options, access, metrics, commands, ALLOCATOR);
+        frontEnd = ConnectionServices.of(node, options, access, metrics, commands, ALLOCATOR);
         completions = new CompletionQueue(eventLoop, frontEnd.memory());
     }
 
@@ -47,7 +71,8 @@ public final class EmbeddedFrontEnd {
                 .setAllocator(ALLOCATOR)
                 .setWriteBufferWaterMark(
                         new WriteBufferWaterMark(
-                                options.outputLowBytes(), options.outputHighBytes()));
+                                options.buffers().outputLowBytes(),
+                                options.buffers().outputHighBytes()));
         channel.pipeline()
                 .addLast(
                         new ClientConnection(

@@ -2,12 +2,12 @@ package io.sierra.server.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.internal.StateBudget;
+import io.sierra.server.state.StateMemoryBudget;
 import org.junit.jupiter.api.Test;
 
 /** Tests how server state and connections share {@code limits.memory_bytes}. */
 final class StateBudgetTest {
-    private final StateBudget state = new StateBudget(1000);
+    private final StateMemoryBudget state = new StateMemoryBudget(1000);
     private final MemoryBudget.ConnectionUsage connection =
             new MemoryBudget(1000, state).newConnectionUsage();
 
@@ -28,15 +28,15 @@ final class StateBudgetTest {
     void connections_getWhatTheStateLeaves() {
         state.add(300);
 
-        assertThat(connection.tryTake(701)).isFalse();
-        assertThat(connection.tryTake(700)).isTrue();
+        assertThat(connection.tryTake(701, 701)).isFalse();
+        assertThat(connection.tryTake(700, 700)).isTrue();
     }
 
     @Test
     void stateAboveItsLimit_leavesConnectionsTheirHalf() {
         state.add(900);
 
-        assertThat(connection.tryTake(500)).isTrue();
+        assertThat(connection.tryTake(500, 500)).isTrue();
     }
 
     @Test

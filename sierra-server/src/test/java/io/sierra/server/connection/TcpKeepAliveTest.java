@@ -45,23 +45,25 @@ class TcpKeepAliveTest {
             throws Exception {
         assumeTrue(Epoll.isAvailable(), "needs epoll");
 
-        assertThat(optionsOfAClient(IoModel.epoll(), idleSeconds, EPOLL))
+        assertThat(optionsOfAClient(NettyTransport.epoll(), idleSeconds, EPOLL))
                 .containsExactly(1, idleSeconds, intervalSeconds, 3);
     }
 
     @Test
     void nio_setsTheSameProbeOptionsAsRedis() throws Exception {
-        assertThat(optionsOfAClient(IoModel.nio(), 300, NIO)).containsExactly(1, 300, 100, 3);
+        assertThat(optionsOfAClient(NettyTransport.nio(), 300, NIO))
+                .containsExactly(1, 300, 100, 3);
     }
 
     @Test
     void zeroIdleTime_disablesKeepAlive() throws Exception {
-        assertThat(optionsOfAClient(IoModel.best(), 0, List.of())).containsExactly(0);
+        assertThat(optionsOfAClient(NettyTransport.best(), 0, List.of())).containsExactly(0);
     }
 
     /** Returns SO_KEEPALIVE as 1 or 0, followed by the values of the given options. */
     private static List<Integer> optionsOfAClient(
-            IoModel model, int idleSeconds, List<ChannelOption<Integer>> options) throws Exception {
+            NettyTransport model, int idleSeconds, List<ChannelOption<Integer>> options)
+            throws Exception {
         CompletableFuture<Channel> accepted = new CompletableFuture<>();
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, model.handlers());
         try {

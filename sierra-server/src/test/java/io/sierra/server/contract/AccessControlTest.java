@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -32,7 +32,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
 
     @Override
     protected RealServer newServer() throws IOException {
-        return new RealServer(s -> s.access = new AccessOptions("secret", null, null, true));
+        return new RealServer(s -> s.access = new AccessControlOptions("secret", null, null, true));
     }
 
     private static List<String> texts(RespReply reply) {
@@ -77,6 +77,15 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
     }
 
     /** Pipelined PINGs take a separate fast path. */
+    @Test
+    void emptyPassword_isRejected() throws IOException {
+        client.call("AUTH", "secret");
+
+        assertThat(client.call("ACL", "SETUSER", "alice", ">"))
+                .startsWith("-ERR")
+                .contains("The password is empty");
+    }
+
     @Test
     void unauthenticatedPipelines_areRejected() throws IOException {
         client.sendRaw(
@@ -124,8 +133,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
                     .as(command)
                     .doesNotContain("hatter", "wonderland", "secret");
         }
-        assertThat(client.call("SLOWLOG", "GET", "-1"))
-                .contains("$11\r\nrequirepass\r\n$10\r\n(redacted)\r\n");
+        assertThat(client.call("SLOWLOG", "GET", "-1")).contains("CONFIG", "(6 bytes)");
     }
 
     @Test

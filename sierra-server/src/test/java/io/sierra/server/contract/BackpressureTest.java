@@ -161,7 +161,7 @@ class BackpressureTest {
     void failedRead_returnsError_andKeepsConnectionOpen() throws IOException {
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
-            silence("io.sierra.server.connection.ReadExecutor");
+            silence("io.sierra.server.connection.ReadRequestExecutor");
             server.node.failReadsWith("checksum\nmismatch");
 
             assertThat(client.call("ESVER", "s"))

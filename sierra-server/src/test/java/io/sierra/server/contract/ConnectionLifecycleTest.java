@@ -3,7 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.server.connection.DefaultProtocol;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.config.DefaultRespVersion;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.PollingSupport;
@@ -107,8 +108,10 @@ class ConnectionLifecycleTest {
                 RespClient idle = server.connect()) {
             assertThat(idle.call("EAPPEND", "s", "E")).startsWith("*12\r\n");
             server.node.appendGate.close();
+            String key = StreamId.of("s").defaultPartitionKey().toString();
             client.sendRaw(
-                    RespClient.request("EERASE", "s", "-", "+") + RespClient.request("PING"));
+                    RespClient.request("EERASE", "s", "-", "+", "PARTITION_KEY", key)
+                            + RespClient.request("PING"));
             while (server.node.appendGate.waiting() == 0) {
                 PollingSupport.pause();
             }
@@ -161,11 +164,11 @@ class ConnectionLifecycleTest {
 
     @Test
     void defaultProtocol_isConfigurable() throws IOException {
-        try (TestServer server = new TestServer(s -> s.protocol = DefaultProtocol.RESP3);
+        try (TestServer server = new TestServer(s -> s.protocol = DefaultRespVersion.RESP3);
                 RespClient client = server.connect()) {
             assertThat(client.call("ESVER", "s")).isEqualTo("_\r\n");
         }
-        try (TestServer server = new TestServer(s -> s.protocol = DefaultProtocol.RESP2);
+        try (TestServer server = new TestServer(s -> s.protocol = DefaultRespVersion.RESP2);
                 RespClient client = server.connect()) {
             client.call("CLIENT", "SETINFO", "LIB-NAME", "redis-rs");
             assertThat(client.call("ESVER", "s")).isEqualTo("$-1\r\n");

@@ -61,14 +61,14 @@ class ConsistentScanTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void missingOrHiddenStream_hasOnlyAKey() throws IOException {
+    void missingStream_hasOnlyAKey_unlessItIsForbidden() throws IOException {
         assertThat(line("ESCAN other-{cart} - + CONSISTENT")).isEqualTo(MISSING);
         assertThat(line("ESCAN other - + CONSISTENT PARTITION_KEY " + KEY)).isEqualTo(MISSING);
 
         run("ACL SETUSER ada on nopass ~other +escan");
         run("AUTH ada any");
 
-        assertThat(line("ESCAN cart - + CONSISTENT")).isEqualTo(MISSING);
+        assertThat(line("ESCAN cart - + CONSISTENT")).startsWith("-NOPERM");
     }
 
     @Test

@@ -139,8 +139,6 @@ class ContainsFilterTest {
 
         assertThat(find("needle", "COUNT", "1")).containsExactly(1L, 2L);
         assertThat(find("salary")).isEmpty();
-        assertThat(searches.scan("ESCAN", TAG + "-salary", "+", "needle")).isEmpty();
-        assertThat(searches.poll("EREAD", TAG + "-salary", "needle")).isEmpty();
     }
 
     @Test

@@ -7,7 +7,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ShiftedClock;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;

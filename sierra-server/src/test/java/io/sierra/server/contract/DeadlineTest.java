@@ -7,10 +7,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.text.internal.DurationText;
+import io.sierra.server.text.DurationParser;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.deadline.internal.DeadlineStatus;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineStatus;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,7 +202,7 @@ class DeadlineTest {
         }
         assertThat(call("ELATER +1.5h order E")).contains("due");
         assertThat(List.of("+1.5s", "+0.5h1.25m", "+0.0001s", "+1.s"))
-                .map(DurationText::millisOf)
+                .map(DurationParser::millisOf)
                 .containsExactly(1_500L, 1_875_000L, 1L, -1L);
         assertThat(call("ELATER +1m order E EXPECTED_VERSION 1")).startsWith("-WRONGVER ");
 

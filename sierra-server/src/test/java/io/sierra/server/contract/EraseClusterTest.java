@@ -59,6 +59,26 @@ class EraseClusterTest {
         }
     }
 
+    /** One of the three nodes has no replica of the partition. */
+    @Test
+    void eraseWithoutTheKey_failsOnAllNodes_alsoAfterATrim() throws Exception {
+        String key = "550e8400-e29b-41d4-a716-446655440000";
+        try (RespClient writer = cluster.connect(0)) {
+            writer.call("EMAPPEND", key, "keyed", "Moved", "emptied", "Moved");
+            assertThat(writer.call("ETRIM", "emptied", "ALL", "PARTITION_KEY", key))
+                    .startsWith("*14");
+        }
+        for (int node = 0; node < NODES; node++) {
+            try (RespClient eraser = cluster.connect(node)) {
+                for (String stream : List.of("keyed", "emptied")) {
+                    assertThat(eraser.call("EERASE", stream, "-", "+"))
+                            .startsWith("-INVALIDARG")
+                            .contains(key);
+                }
+            }
+        }
+    }
+
     /** Each node writes in turn, so the readers include a follower and a node without a replica. */
     @Test
     void append_onceAcknowledged_isInAConsistentScanOnAllNodes() throws Exception {

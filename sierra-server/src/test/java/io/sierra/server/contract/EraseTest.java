@@ -88,12 +88,18 @@ class EraseTest extends AbstractServerTest<RealServer> {
     }
 
     @ParameterizedTest
-    @CsvSource({"- +, '', 2, 0", "0 +, '', 2, 0", "1 +, state, 1, 1", "- 2, state, 1, 1"})
-    void snapshots_areErasedOnlyWithTheWholeStream(
-            String range, String left, int waiting, int remain) throws IOException {
+    @CsvSource({
+        "- +, '', 2, 0",
+        "1 +, '', 2, 0",
+        "1 1, '', 2, 0",
+        "7 +, state, 0, 1",
+        "7 7 EVENT_ID " + ID + ", state, 0, 1"
+    })
+    void snapshots_areErasedWithAnyEvent(String range, String left, int waiting, int remain)
+            throws IOException {
         snapshot("state");
 
-        assertThat(call("EERASE 客户-1 " + range).map()).hasSize(7);
+        assertThat(call("EERASE 客户-1 " + range).isError()).isFalse();
 
         assertThat(snapshots()).containsExactly(left);
         assertThat(progress("客户-1", "waiting")).isEqualTo(waiting);
@@ -126,25 +132,109 @@ class EraseTest extends AbstractServerTest<RealServer> {
         assertThat(progress("客户-1~", "waiting")).as("only the trim").isOne();
     }
 
-    /** A crash between the two tombstones leaves the same state as the first erasure here. */
+    /** A crash between the two tombstones must not leave the snapshots of erased events. */
     @Test
-    void forbiddenSnapshots_areReported_andARetryCompletesTheErasure() throws IOException {
+    void snapshots_areErasedBeforeTheirStream() throws IOException {
+        snapshot("state");
+
+        long partition = call("EERASE 客户-1 - +").get("partition_id").number();
+
+        assertThat(call("EPSCAN " + partition + " - + NAMES 1 StreamErased").events())
+                .extracting(tombstone -> tombstone.get("payload").text().contains("~"))
+                .containsExactly(true, false);
+    }
+
+    @Test
+    void forbiddenSnapshots_preventTheErasure() throws IOException {
         snapshot("old");
         call("ACL SETUSER clerk on nopass ~客户-1 +@erase");
         try (RespClient clerk = server.connect()) {
             clerk.call("AUTH", "clerk", "any");
-            assertThat(clerk.callWithText("EERASE", "客户-1", "-", "+", "EVENT_ID", ID))
-                    .startsWith("*14");
+            assertThat(clerk.callWithText("EERASE", "客户-1", "-", "+"))
+                    .startsWith("-NOPERM")
+                    .contains("客户-1~");
+            assertThat(progress("客户-1", "waiting")).isZero();
             assertThat(clerk.callWithText("EERASED", "客户-1"))
                     .endsWith("snapshots_remain\r\n:1\r\n");
-            assertThat(clerk.call("EERASED", "other")).endsWith("snapshots_remain\r\n$-1\r\n");
+            assertThat(clerk.call("EERASED", "other")).startsWith("-NOPERM");
+
+            call("EERASE 客户-1~ - +");
+
+            assertThat(clerk.callWithText("EERASE", "客户-1", "-", "+")).startsWith("*14");
         }
-        snapshot("new");
-        assertThat(snapshots()).containsExactly("old", "new");
+    }
 
-        call("EERASE 客户-1 - + EVENT_ID " + ID);
+    @Test
+    void rangeOfATrimmedStream_failsUntilItsSnapshotsAreErased() throws IOException {
+        snapshot("state");
+        call("ETRIM 客户-1 KEEP 2");
 
-        assertThat(snapshots()).containsExactly("", "new");
+        assertThat(call("EERASE 客户-1 1 +").text())
+                .contains("first erase the snapshots")
+                .endsWith(KEY);
+        assertThat(snapshots()).containsExactly("state");
+
+        assertThat(call("EERASE 客户-1~ - +" + KEY).get("events").number()).isOne();
+        assertThat(call("EERASE 客户-1 1 +").get("events").number()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "客户-1 2 1, the range is reversed",
+        "客户-1 2 1 EVENT_ID " + ID + ", the range is reversed",
+        "客户-1 3 3, whose last version is 2",
+        "nobody - 5, which has no events"
+    })
+    void mistypedRange_fails(String arguments, String reason) throws IOException {
+        snapshot("state");
+
+        assertThat(call("EERASE " + arguments).text()).startsWith("INVALIDARG").contains(reason);
+
+        assertThat(snapshots()).containsExactly("state");
+    }
+
+    @Test
+    void snapshotStreamUnderBothKeys_needsAKeyForARange() throws IOException {
+        snapshot("keyed");
+        call("EAPPEND 客户-1~ Snapshot keyless");
+
+        assertThat(call("EERASE 客户-1~ 0 0").text()).contains(KEY);
+        call("EERASE 客户-1~ - +");
+
+        assertThat(progress("客户-1", "snapshots_remain")).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "EAPPEND keyed Named Ann@",
+                "EAPPEND keyed Named Ann@; EAPPEND keyed Named Bea",
+                "EAPPEND keyed Named Ann@; ETRIM keyed KEEP 0@",
+                "EAPPEND keyed Named Ann@; ETRIM keyed ALL@",
+                "EAPPEND keyed~ Snapshot Ann@",
+                "ELATER +1d keyed Due Ann@"
+            })
+    void dataUnderAnotherKey_failsAnErasureWithoutAKey_untilItIsErased(String commands)
+            throws IOException {
+        for (String command : commands.split("; ", -1)) {
+            assertThat(call(command.replace("@", KEY)).isError()).as(command).isFalse();
+        }
+
+        assertThat(call("EERASE keyed - +").text()).startsWith("INVALIDARG").contains(KEY);
+
+        assertThat(call("EERASE keyed - +" + KEY).isError()).isFalse();
+        assertThat(call("EERASE keyed - +").isError()).isFalse();
+    }
+
+    @Test
+    void wrongExplicitKey_fails_inAnyPartition() throws IOException {
+        String sameHash = KEY.substring(0, KEY.length() - 4) + "0000";
+
+        for (String wrong : List.of(sameHash, " PARTITION_KEY {other}")) {
+            assertThat(call("EERASE 客户-1 - +" + wrong).text())
+                    .startsWith("INVALIDARG")
+                    .contains(KEY);
+        }
     }
 
     @Test
@@ -163,16 +253,18 @@ class EraseTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void snapshotsUnderTheirOwnKey_areReportedButNotErased() throws IOException {
+    void snapshotsUnderTheirOwnKey_areErased_butUnrelatedEventsStay() throws IOException {
         call("EAPPEND größe Named");
-        call("EAPPEND größe~ Snapshot state");
+        call("EAPPEND größe~ Snapshot old");
         call("EAPPEND größe~ Other unrelated");
+        call("EAPPEND größe~ Snapshot new");
+        assertThat(progress("größe", "snapshots_remain")).isOne();
 
         call("EERASE größe - +");
 
-        assertThat(call("ESCAN größe~ 0 0").toString()).contains("state");
-        assertThat(progress("größe", "snapshots_remain")).isOne();
-        call("EERASE größe~ 0 0");
+        assertThat(call("ESCAN größe~ - +").events())
+                .extracting(event -> event.get("payload").text())
+                .containsExactly("", "unrelated", "");
         assertThat(progress("größe", "snapshots_remain")).isZero();
     }
 

@@ -123,13 +123,13 @@ class FilteredPollTest {
 
     /** A stream that the user may not read appears empty, under the requested name. */
     @Test
-    void hiddenStream_isEmpty() throws IOException {
+    void hiddenStream_isRejected() throws IOException {
         append("user-123", "Placed");
         client.call("ACL", "SETUSER", "shop", "on", ">secret", "~shop-*", "+@all");
         client.call("AUTH", "shop", "secret");
 
         assertThat(client.callWithText("EREAD", "NAMES", "1", "Placed", "STREAMS", "user-123", "0"))
-                .isEqualTo(lines("%1|$8|user-123|%2|+events|*0|+next|:0"));
+                .startsWith("-NOPERM");
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.sierra.server.contract;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ScrubOptions;
+import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -193,7 +193,9 @@ class GroupCorruptionTest {
                 // Healing starts only now, and without a scrub pass, so a read found the
                 // corruption.
                 Duration never = Duration.ofDays(1);
-                cluster.node(1).startScrub(new ScrubOptions(never, 1 << 20, never, Duration.ZERO));
+                cluster.node(1)
+                        .maintenance()
+                        .startScrub(new ScrubOptions(never, 1 << 20, never, Duration.ZERO));
                 RealCluster.awaitValue(
                         "whether the segment is healed",
                         () -> client.call("INFO").contains("healed_segments:1"),

@@ -146,7 +146,7 @@ class HashTagTest extends AbstractServerTest<RealServer> {
             assertThat(call(bob, "EAPPEND S E", "{order-1}:payment")).startsWith("-NOPERM");
             assertThat(call(bob, "EMAPPEND " + KEY + " {order-1} E S E", "{order-1}:payment"))
                     .startsWith("-NOPERM");
-            assertThat(call(bob, "ESVER S", "{order-1}:payment")).isEqualTo("$-1\r\n");
+            assertThat(call(bob, "ESVER S", "{order-1}:payment")).startsWith("-NOPERM");
             assertThat(bob.call("EPSCAN", KEY, "-", "+")).doesNotContain("payment", "Secret");
         }
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that streams which a user may not read appear not to exist. */
+/** Tests that a user can neither name nor discover the streams that the user may not read. */
 @IntegrationTest
 class HiddenStreamsTest extends AbstractServerTest<RealServer> {
     /** A partition key shared by all streams, so that they are in one partition. */
@@ -55,26 +55,62 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
                 "ESCAN hidden - + PARTITION_KEY " + KEY,
                 "ESVER hidden",
                 "ESVER hidden PARTITION_KEY " + KEY,
+                "ESLIFE hidden",
+                "ESCAN hidden - + CONTAINS needle",
+                "EREAD CONTAINS needle STREAMS hidden 0",
                 "EREAD STREAMS hidden 0",
+                "EREAD BLOCK 20000 STREAMS order-2 hidden 1 $",
                 "EREAD PARTITION_KEY " + KEY + " STREAMS hidden 0",
+                "ESUB order-2 hidden FROM 0",
+                "SUBSCRIBE sierra:stream:order-2 sierra:stream:hidden?from=0",
+                "XRANGE hidden - +",
+                "XREVRANGE hidden + -",
+                "XLEN hidden",
                 "XREAD STREAMS hidden 0",
                 "XREAD STREAMS hidden 1-0",
                 "XREAD STREAMS hidden +",
-                "XADD hidden 0-0 a b",
+                "XREADGROUP GROUP g c STREAMS hidden >",
+                "XPENDING hidden g",
+                "XADD hidden 0-1 a b",
                 "EXISTS hidden",
-                "EXISTS hidden order-1",
+                "EXISTS order-1 hidden",
                 "TYPE hidden",
                 "TTL hidden",
-                "ECOUNT PREFIX hidden BY NAME",
-                "XINFO STREAM hidden FULL",
-                "XINFO CONSUMERS hidden g",
                 "GET hidden",
+                "XINFO STREAM hidden FULL",
+                "XINFO GROUPS hidden",
+                "XINFO CONSUMERS hidden g",
                 "EAPPEND hidden E",
-                "EAPPEND hidden E EXPECTED_VERSION empty",
+                "EAPPEND hidden E EXPECTED_VERSION empty"
+            })
+    void namingAHiddenStream_isRejected_whetherOrNotItExists(String command) throws IOException {
+        String reply = alice.call(command.split(" "));
+
+        assertThat(reply).startsWith("-NOPERM No permissions to access a key");
+        assertThat(alice.call(command.replace("hidden", "nosuch").split(" ")))
+                .isEqualTo(reply.replace("hidden", "nosuch"));
+        assertThat(alice.call("ESVER", "order-2")).isEqualTo(":0\r\n");
+    }
+
+    @Test
+    void namingAHiddenStream_abortsATransaction() throws IOException {
+        alice.call("MULTI");
+        alice.call("EAPPEND", "order-2", "E");
+
+        assertThat(alice.call("ESVER", "hidden")).startsWith("-NOPERM").contains("stream hidden");
+        assertThat(alice.call("EXEC")).startsWith("-EXECABORT");
+        assertThat(alice.call("ESVER", "order-2")).isEqualTo(":0\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ECOUNT PREFIX hidden BY NAME",
+                "ESTREAMS PREFIX hidden",
                 "PUBSUB CHANNELS",
                 "PUBSUB NUMSUB sierra:stream:hidden"
             })
-    void hiddenStream_getsTheSameReplyAsAMissingStream(String command) throws IOException {
+    void listing_omitsAHiddenStream(String command) throws IOException {
         try (RespClient listener = server.connect()) {
             listener.call("SUBSCRIBE", "sierra:stream:hidden");
             String ofNone = alice.call(command.replace("hidden", "nosuch").split(" "));
@@ -116,9 +152,9 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
 
         String shown = alice.call("SLOWLOG", "GET");
         assertThat(shown)
-                .contains("minemine", "*2\r\n$7\r\nEAPPEND\r\n$10\r\n(redacted)\r\n")
+                .contains("order-1", "(396 bytes)", "*2\r\n$7\r\nEAPPEND\r\n$10\r\n(redacted)\r\n")
                 .doesNotContain("hidden", "treasure");
-        assertThat(client.call("SLOWLOG", "GET")).contains("hidden", "treasure");
+        assertThat(client.call("SLOWLOG", "GET")).contains("hidden");
     }
 
     @Test
@@ -163,16 +199,6 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
             assertThat(alice.readFrame()).contains("order-").doesNotContain("hidden", "$users");
         }
         assertThat(alice.readFrame()).contains("caughtup").contains(":10\r\n");
-    }
-
-    @Test
-    void hiddenStreamSubscription_receivesNoEvents_andReportsTheRequestedName() throws IOException {
-        assertThat(alice.call("ESUB", "hidden", "order-2", "FROM", "0", "WITH", "CAUGHTUP"))
-                .startsWith("+");
-        assertThat(alice.readFrame()).startsWith(">3\r\n+subscribe");
-        assertThat(alice.readFrame()).contains("order-2");
-        assertThat(alice.readFrame())
-                .contains("caughtup", "$6\r\nhidden\r\n:0\r\n", "$7\r\norder-2\r\n:1\r\n");
     }
 
     @ParameterizedTest

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 @IntegrationTest
 class MemoryBudgetTest {
     private static final int MEBIBYTE = 1 << 20;
+    private static final int SCANS = 20;
     private static final String REJECTION =
             "-MAILBOXFULL limits.memory_bytes is used up: all clients share 4194304 bytes; nothing"
                     + " was done, try again\r\n";
@@ -107,12 +108,12 @@ class MemoryBudgetTest {
             String reply = client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(MEBIBYTE));
             if (!reply.equals("+QUEUED\r\n")) {
                 assertThat(reply).isEqualTo(REJECTION);
-                assertThat(client.call("EXEC")).startsWith("-EXECABORT");
+                assertThat(client.call("EXEC")).isEqualTo("-EXECABORT " + REJECTION.substring(1));
                 rejected++;
             }
         }
 
-        assertThat(rejected).isBetween(6, 7);
+        assertThat(rejected).isEqualTo(8); // a third would exceed three quarters of the budget
         assertServes();
     }
 
@@ -161,23 +162,90 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void unreadRepliesOverBudget_closeConnectionsThatRequestMore() throws Exception {
-        try (RespClient writer = server.connect()) {
-            for (int i = 0; i < 20; i++) {
-                writer.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(64 << 10));
+    void largeRequestsOverBudget_leaveMemoryForSmallWriters() throws Exception {
+        String half = "*2\r\n$4\r\nECHO\r\n$300000\r\n" + "x".repeat(100_000);
+        for (int i = 0; i < 20; i++) {
+            connect(1 << 16).sendRaw(half);
+        }
+        awaitInput(20L * half.length());
+
+        RespClient writer = connect(1 << 16);
+        String append = RespClient.request("EAPPEND", "s", "E", "PAYLOAD", "p".repeat(1024));
+        writer.sendRaw(append.repeat(200));
+        for (int i = 0; i < 200; i++) {
+            assertThat(writer.readFrame()).startsWith("*12");
+        }
+        writer.sendRaw("MULTI\r\n" + append.repeat(100) + "EXEC\r\n");
+        for (int i = 0; i < 101; i++) {
+            assertThat(writer.readFrame()).startsWith("+");
+        }
+        assertThat(writer.readFrame()).startsWith("*100");
+        assertThat(writer.call("EAPPEND", "s", "E", "PAYLOAD", "p".repeat(100_000)))
+                .startsWith("*12");
+    }
+
+    @Test
+    void pipelinesLargerThanTheBudget_areSlowedDown_andNotRejected() throws Exception {
+        RespClient client = connect(1 << 16);
+        String payload = "x".repeat(400_000);
+        client.sendRaw(RespClient.request("EAPPEND", "s", "E", "PAYLOAD", payload).repeat(30));
+        for (int i = 0; i < 30; i++) {
+            assertThat(client.readFrame()).startsWith("*12");
+        }
+        client.sendRaw("ESCAN s - +\r\n".repeat(30));
+        for (int i = 0; i < 30; i++) {
+            assertThat(client.readFrame()).startsWith("*4");
+        }
+    }
+
+    @Test
+    void unreadRepliesOverBudget_failReads_andKeepConnectionsOpen() throws Exception {
+        fillBudgetWithUnreadReplies();
+        assertServes();
+
+        int rejected = 0;
+        for (RespClient client : clients) {
+            for (int scan = 0; scan < SCANS; scan++) {
+                rejected += client.readFrame().equals(REJECTION) ? 1 : 0;
             }
         }
-        for (int i = 0; i < 30; i++) {
-            // Use a single write, because the server may close the connection before a second.
-            connect(4096).sendRaw("ESCAN s - +\r\n".repeat(20));
-        }
+        assertThat(rejected).isPositive();
+    }
 
-        int closed = 0;
-        for (RespClient client : clients.subList(20, 30)) {
-            closed += wasCut(client) ? 1 : 0;
+    @Test
+    void stalledClients_loseTheirMemory_whenOthersNeedIt() throws Exception {
+        RespClient sender = connect(1 << 16);
+        String half = "*2\r\n$4\r\nECHO\r\n$700000\r\n" + "x".repeat(300_000);
+        sender.sendRaw(half);
+        awaitInput(half.length());
+        RespClient queuer = connect(1 << 16);
+        queuer.call("MULTI");
+        assertThat(queuer.call("EAPPEND", "t", "E", "PAYLOAD", "x".repeat(700_000)))
+                .isEqualTo("+QUEUED\r\n");
+        fillBudgetWithUnreadReplies();
+
+        awaitMemoryFor("y".repeat(3 * MEBIBYTE));
+
+        sender.sendRaw("x".repeat(400_000) + "\r\n");
+        assertThat(sender.readFrame()).isEqualTo(REJECTION);
+        assertThat(sender.call("PING")).isEqualTo("+PONG\r\n");
+        assertThat(queuer.call("EXEC")).startsWith("-EXECABORT MAILBOXFULL");
+        assertThat(queuer.call("ESVER", "t")).isEqualTo("$-1\r\n");
+    }
+
+    /** Connects clients that request more than their sockets hold, until a read is rejected. */
+    private void fillBudgetWithUnreadReplies() throws IOException {
+        try (RespClient other = server.connect()) {
+            for (int i = 0; i < 10; i++) {
+                other.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(64 << 10));
+            }
+            for (int i = 0; i < 10; i++) {
+                connect(4096).sendRaw("ESCAN s - +\r\n".repeat(SCANS));
+            }
+            while (!other.call("ESCAN", "s", "-", "+").equals(REJECTION)) {
+                PollingSupport.pause();
+            }
         }
-        assertThat(closed).isGreaterThan(5);
-        assertServes();
     }
 
     private RespClient connect(int receiveBufferBytes) throws IOException {
@@ -194,25 +262,11 @@ class MemoryBudgetTest {
         }
     }
 
-    private void awaitMemoryFor(String payload) {
-        boolean stored = false;
-        while (!stored) {
-            try (RespClient other = server.connect()) {
-                stored = other.call("EAPPEND", "large", "E", "PAYLOAD", payload).startsWith("*12");
-            } catch (IOException _) {
-                // The server has not yet noticed that the other clients disconnected.
+    private void awaitMemoryFor(String payload) throws IOException {
+        try (RespClient other = server.connect()) {
+            while (!other.call("EAPPEND", "large", "E", "PAYLOAD", payload).startsWith("*12")) {
+                PollingSupport.pause();
             }
-        }
-    }
-
-    private static boolean wasCut(RespClient client) {
-        try {
-            for (int scan = 0; scan < 20; scan++) {
-                client.readFrame();
-            }
-            return false;
-        } catch (IOException _) {
-            return true;
         }
     }
 }

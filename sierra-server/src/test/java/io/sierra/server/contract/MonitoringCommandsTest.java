@@ -64,13 +64,7 @@ class MonitoringCommandsTest extends AbstractServerTest<TestServer> {
                                         "app",
                                         "")))
                 .contains(
-                        array("ESVER", "s"),
-                        array(
-                                "eappend",
-                                "s",
-                                "E",
-                                "PAYLOAD",
-                                "x".repeat(128) + "... (2 more bytes)"));
+                        array("ESVER", "s"), array("eappend", "s", "E", "PAYLOAD", "(130 bytes)"));
         assertThat(client.call("SLOWLOG", "GET", "1")).startsWith("*1\r\n*6\r\n:3\r\n");
         assertThat(client.call("SLOWLOG", "RESET")).isEqualTo("+OK\r\n");
         assertThat(client.call("SLOWLOG", "GET")).isEqualTo("*0\r\n");

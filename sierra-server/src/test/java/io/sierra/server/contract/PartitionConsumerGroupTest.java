@@ -163,6 +163,32 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    void egroupFromMap_needsAPositionForEachPartition() throws IOException {
+        append("a", 2);
+        String moveFirst = "EGROUP g FROM MAP 0=0";
+        try (Worker worker = new Worker("WITH GROUP g")) {
+            worker.readEvents(2);
+            worker.acknowledge();
+
+            assertThat(client.call(moveFirst.split(" ")))
+                    .startsWith("-INVALIDARG FROM MAP has no position for partition 1:");
+            assertThat(client.call((moveFirst + " 32=0 DEFAULT 9").split(" ")))
+                    .startsWith("-INVALIDARG partition 32 does not exist");
+
+            assertThat(client.call((moveFirst + " DEFAULT 0").split(" "))).isEqualTo("+OK\r\n");
+            worker.readEvents(4);
+            worker.acknowledge();
+
+            StringBuilder moveAll = new StringBuilder(moveFirst);
+            for (int id = 1; id < PARTITIONS; id++) {
+                moveAll.append(" " + id + "=0");
+            }
+            assertThat(client.call(moveAll.toString().split(" "))).isEqualTo("+OK\r\n");
+            worker.readEvents(6);
+        }
+    }
+
+    @Test
     void egroup_setsTheCheckpoint_andDeletesTheGroup() throws IOException {
         append("a", 2);
         try (Worker worker = new Worker("WITH GROUP g")) {

@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
@@ -21,7 +21,7 @@ class PermissionChangeTest extends AbstractServerTest<TestServer> {
     protected TestServer newServer() throws IOException {
         Path users = directory.resolve("users.acl");
         Files.writeString(users, "user alice on nopass ~* +@all");
-        return new TestServer(s -> s.access = new AccessOptions(null, users, null, false));
+        return new TestServer(s -> s.access = new AccessControlOptions(null, users, null, false));
     }
 
     @Test

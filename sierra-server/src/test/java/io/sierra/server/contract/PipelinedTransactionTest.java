@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.NodeStatus;
+import io.sierra.cluster.status.NodeStatus;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.RespLimits;

@@ -155,7 +155,7 @@ class PoisonEventParkingTest {
 
     @Test
     void poisonEvent_parksItsStreamAcrossRestarts_andIsRedeliveredInOrder() throws Exception {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.server.groups");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.groups");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);

@@ -263,7 +263,12 @@ class PubSubCommandsTest extends AbstractServerTest<RealServer> {
 
             // Requests and replies also count against the budget while they are buffered.
             assertThat(accepted).isBetween(4, 12);
-            assertThat(modest.call("SUBSCRIBE", "x")).endsWith(":1\r\n");
+            // The rejection can arrive before the server has released the rejected request.
+            String reply;
+            do {
+                reply = modest.call("SUBSCRIBE", "x");
+            } while (reply.startsWith("-MAILBOXFULL"));
+            assertThat(reply).endsWith(":1\r\n");
         }
     }
 

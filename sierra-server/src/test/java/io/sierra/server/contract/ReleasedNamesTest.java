@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.server.admin.MetricCoverageFixture;
 import io.sierra.server.cli.CommandSpecs;
 import io.sierra.server.testing.AbstractServerTest;
@@ -62,7 +62,7 @@ final class ReleasedNamesTest extends AbstractServerTest<TestServer> {
         String text = standalone + client.call("INFO", "everything");
 
         Set<String> names = namesIn(withPlaceholders(text), FIELD);
-        for (String file : List.of("StoreInfo.java", "ClusterInfo.java")) {
+        for (String file : List.of("StoreInfoSections.java", "ClusterInfoSection.java")) {
             String source =
                     Files.readString(
                             Path.of(

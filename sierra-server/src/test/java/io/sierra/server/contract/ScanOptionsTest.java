@@ -235,10 +235,8 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
                             alice.call("EPSCAN", key, "-", "+", "NAMES", "1", "E", "COUNT", "2"));
             assertThat(versions(page)).containsExactly(0L, 1L);
             assertThat(page.get("next").number()).isEqualTo(3);
-            assertThat(alice.call("ESCAN", "hidden", "-", "+", "FROMTIME", "1"))
-                    .isEqualTo(alice.call("ESCAN", "nosuch", "-", "+", "FROMTIME", "1"));
             assertThat(alice.call("ESCAN", "hidden", "+", "-", "PARTITION_KEY", key))
-                    .isEqualTo(alice.call("ESCAN", "nosuch", "+", "-", "PARTITION_KEY", key));
+                    .startsWith("-NOPERM");
         }
     }
 }

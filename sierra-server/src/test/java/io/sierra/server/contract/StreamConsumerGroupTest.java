@@ -7,9 +7,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.streams.GroupStatus;
-import io.sierra.server.streams.StreamGroup;
-import io.sierra.server.streams.Unacknowledged;
+import io.sierra.server.streamgroups.GroupStatus;
+import io.sierra.server.streamgroups.GroupTrimLimits;
+import io.sierra.server.streamgroups.StreamGroup;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
@@ -255,6 +255,34 @@ final class StreamConsumerGroupTest {
     }
 
     @Test
+    void fatalEntry_withoutALimit_isLoggedAsClaimable_andCountsUntilClaimed() throws IOException {
+        Logger logger =
+                (Logger)
+                        LoggerFactory.getLogger(
+                                "io.sierra.server.streamgroups.LoadedConsumerGroups");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            take("a COUNT 1 STREAMS @ >");
+            call("XNACK @ g FATAL IDS 1 1-0");
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .filteredOn(message -> message.contains(s))
+                .singleElement()
+                .asString()
+                .contains("other consumers can claim it")
+                .doesNotContain("parked");
+        assertThat(call("ESUBS WORKERS 0 @")).contains("set_aside :1");
+        assertThat(call("XAUTOCLAIM @ g b 0 0 JUSTID")).isEqualTo("[0-0 [1-0] []]");
+        assertThat(call("ESUBS WORKERS 0 @")).contains("set_aside :0");
+    }
+
+    @Test
     void erasedEntries_areSkipped_andRemovedFromThePendingList() throws IOException {
         take("a COUNT 2 STREAMS @ >");
         assertThat(call("EERASE @ - +")).doesNotStartWith("-");
@@ -274,17 +302,17 @@ final class StreamConsumerGroupTest {
         StreamId id = StreamId.of(s);
         PartitionKey key = server.node().keyRule().keyOf(id);
 
-        assertThat(call("ETRIM @ BEFORE 3")).contains("events :3");
+        assertThat(call("ETRIM @ BEFORE 3 FORCE")).contains("events :3");
 
         assertThat(call("XINFO GROUPS @")).endsWith("lag :1]]");
         assertThat(server.streamGroups().unacknowledged(id, key))
-                .isEqualTo(new Unacknowledged(3, Unacknowledged.NONE));
+                .isEqualTo(new GroupTrimLimits(3, GroupTrimLimits.NONE));
         assertThat(worker.pending(s)).isEmpty();
         assertThat(call("XAUTOCLAIM @ g b 0 0")).isEqualTo("[0-0 [] []]");
         assertThat(server.streamGroups().loaded())
                 .contains(new GroupStatus(id, "g", 1, 0, 0, 2, 2));
 
-        call("ETRIM @ ALL");
+        call("ETRIM @ ALL FORCE");
 
         assertThat(take("a BLOCK 1 STREAMS @ >")).isEmpty();
         assertThat(call("XGROUP CREATE @ h $")).isEqualTo("OK");
@@ -490,7 +518,10 @@ final class StreamConsumerGroupTest {
 
     @Test
     void repeatedAddOfAPendingEvent_isLogged() throws IOException {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.server.streams.RequeueCheck");
+        Logger logger =
+                (Logger)
+                        LoggerFactory.getLogger(
+                                "io.sierra.server.streamgroups.DeduplicatedRequeueWarning");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
@@ -666,8 +697,8 @@ final class StreamConsumerGroupTest {
             assertThat(user.call("XPENDING seen g")).isEqualTo("[:0 nil nil nil]");
             assertThat(user.call("XPENDING secret g"))
                     .isEqualTo(user.call("XPENDING nothing g").replace("nothing", "secret"));
-            assertThat(user.call("XINFO GROUPS secret")).isEqualTo("-ERR no such key");
-            assertThat(user.call("EXISTS secret")).isEqualTo(":0");
+            assertThat(user.call("XINFO GROUPS secret")).startsWith("-NOPERM");
+            assertThat(user.call("EXISTS secret")).startsWith("-NOPERM");
         }
     }
 
@@ -752,7 +783,7 @@ final class StreamConsumerGroupTest {
             assertThat(own.streamGroups().loaded())
                     .containsExactly(new GroupStatus(jobs, "g", 1, 2, 2, 3, 0));
             assertThat(own.streamGroups().unacknowledged(jobs, jobs.defaultPartitionKey()))
-                    .isEqualTo(new Unacknowledged(0, 0));
+                    .isEqualTo(new GroupTrimLimits(0, 0));
 
             assertThat(one.call("XCLAIM jobs g d 0 1-0 RETRYCOUNT 0 JUSTID")).isEqualTo("[1-0]");
 
@@ -762,10 +793,10 @@ final class StreamConsumerGroupTest {
                     .containsExactly("1-0", "3-2");
             one.call("XACK jobs g 1-0 2-1 3-2");
             assertThat(own.streamGroups().unacknowledged(jobs, jobs.defaultPartitionKey()))
-                    .isEqualTo(new Unacknowledged(3, Unacknowledged.NONE));
+                    .isEqualTo(new GroupTrimLimits(3, GroupTrimLimits.NONE));
             StreamId other = StreamId.of("other");
             assertThat(own.streamGroups().unacknowledged(other, other.defaultPartitionKey()))
-                    .isEqualTo(Unacknowledged.NOTHING);
+                    .isEqualTo(GroupTrimLimits.NOTHING);
         }
     }
 

@@ -4,8 +4,8 @@ import static io.sierra.server.contract.StreamConsumerClient.idOf;
 import static io.sierra.server.contract.StreamConsumerClient.idsIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.streams.GroupOverview;
-import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.streamgroups.GroupStatus;
+import io.sierra.server.streamgroups.StreamGroupLister;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
@@ -270,7 +270,7 @@ final class StreamGroupMemoryTest {
                     .endsWith("XGROUP DESTROYALL");
         }
         assertThat(call("ESUBS WORKERS")).contains("job-b").doesNotContain("job-a");
-        GroupOverview overview = new GroupOverview(server.node(), server.streamGroups());
+        StreamGroupLister overview = new StreamGroupLister(server.node(), server.streamGroups());
         RealCluster.await("it is listed", () -> !overview.nearby().isEmpty());
         assertThat(overview.nearby())
                 .map(GroupStatus::stream)

@@ -129,11 +129,8 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
             assertThat(bob.call("ESUBS")).startsWith("-NOPERM");
 
             bob.call("HELLO", "3", "AUTH", "alice", "");
-            bob.call("ESUB", "order-2");
-            RespReply silent = list(client).getLast();
-            assertThat(silent.get("positions").elements().getFirst().get("stream_id").string())
-                    .as("what it asked for tells which right is missing")
-                    .isEqualTo("order-2");
+            assertThat(bob.call("ESUB", "order-2")).startsWith("-NOPERM");
+            assertThat(list(client)).hasSize(2);
             assertThat(list(alice)).hasSize(1);
         }
     }

@@ -4,16 +4,16 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.Features;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +91,8 @@ class SystemStreamAppendTest {
     }
 
     private Set<String> features() throws IOException {
-        return Set.copyOf(EventStore.meta(directory.resolve("data")).orElseThrow().features());
+        return Set.copyOf(
+                StoreMetadata.readIfPresent(directory.resolve("data")).orElseThrow().features());
     }
 
     /** Joins a group, and returns the position at which the group resumes. */
@@ -162,7 +163,7 @@ class SystemStreamAppendTest {
         succeed("EAPPEND 客户-1 Named Änne");
         succeed("EAPPEND 客户-1 Named Bea");
         // The stream's default key is a stray key too, and the indexes have a fast path for it.
-        PartitionKey stray = OwnStreams.ERASED.defaultPartitionKey();
+        PartitionKey stray = SystemStreams.ERASED.defaultPartitionKey();
         server.appendUnchecked("$erased", stray, "A", "");
         server.appendUnchecked("$erased", stray, "A", "");
         if (isSealed) {
@@ -181,7 +182,7 @@ class SystemStreamAppendTest {
         assertThat(succeed("ESCAN 客户-1 - +").events())
                 .extracting(event -> event.get("event_name").text())
                 .containsExactly("$erased", "$erased");
-        String ofOrders = " PARTITION_KEY " + OwnStreams.keyOfOrders(0);
+        String ofOrders = " PARTITION_KEY " + SystemStreams.keyOfOrders(0);
         assertThat(versions("ESCAN $erased - +" + ofOrders)).containsExactly(2L, 3L);
         assertThat(versions("ESCAN $erased + -" + ofOrders)).containsExactly(3L, 2L);
         assertThat(succeed("ESVER $erased" + ofOrders).number()).isEqualTo(3);
@@ -193,13 +194,13 @@ class SystemStreamAppendTest {
     @Test
     void reclaimingASystemStream_setsAFeatureFlag_andHidesClientEvents() throws IOException {
         server.appendUnchecked("$users", STRAY, "A", "");
-        assertThat(features()).doesNotContain(Features.TAKEOVERS);
+        assertThat(features()).doesNotContain(FormatFeatures.TAKEOVERS);
         succeed("ACL SETUSER ann on");
 
-        assertThat(features()).contains(Features.TAKEOVERS);
-        PartitionKey own = OwnStreams.USERS.defaultPartitionKey();
-        assertThat(server.node().reader().streamVersion(OwnStreams.USERS, own, 1)).isEqualTo(-1);
-        assertThat(server.node().reader().streamVersion(OwnStreams.USERS, own, 2)).isEqualTo(1);
+        assertThat(features()).contains(FormatFeatures.TAKEOVERS);
+        PartitionKey own = SystemStreams.USERS.defaultPartitionKey();
+        assertThat(server.node().reader().streamVersion(SystemStreams.USERS, own, 1)).isEqualTo(-1);
+        assertThat(server.node().reader().streamVersion(SystemStreams.USERS, own, 2)).isEqualTo(1);
     }
 
     @Test
@@ -211,8 +212,8 @@ class SystemStreamAppendTest {
 
         assertThat(CommandLineResult.of(directory, "restore", "target", "--dir", "copy").exitCode())
                 .isZero();
-        assertThat(EventStore.meta(directory.resolve("copy")).orElseThrow().features())
-                .contains(Features.TAKEOVERS);
+        assertThat(StoreMetadata.readIfPresent(directory.resolve("copy")).orElseThrow().features())
+                .contains(FormatFeatures.TAKEOVERS);
     }
 
     @Test
@@ -246,7 +247,7 @@ class SystemStreamAppendTest {
         stop();
         start(STORE.withPartitioning(4, 1), "other");
         for (int partitionId = 0; partitionId < 4; partitionId++) {
-            server.appendUnchecked("$group-g", OwnStreams.keyOfOrders(partitionId), "A", "");
+            server.appendUnchecked("$group-g", SystemStreams.keyOfOrders(partitionId), "A", "");
         }
         var _ = join("g", "LATEST");
 

@@ -180,7 +180,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
 
         assertThat(client.call("SLOWLOG", "GET"))
                 .contains("*2\r\n$5\r\nESVER\r\n$4\r\nslow\r\n")
-                .contains("*2\r\n$4\r\nECHO\r\n$5\r\nhello\r\n");
+                .contains("*2\r\n$4\r\nECHO\r\n$9\r\n(5 bytes)\r\n");
     }
 
     @Test

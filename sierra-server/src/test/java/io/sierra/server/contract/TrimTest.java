@@ -4,31 +4,27 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.commands.events.StreamOrder;
-import io.sierra.server.commands.events.TrimCommand;
+import io.sierra.server.commands.events.EventDeletionRequest;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.storage.Features;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 
 /** Tests ETRIM, XTRIM and ESLIFE. */
 @IntegrationTest
@@ -67,53 +63,79 @@ class TrimTest extends AbstractServerTest<RealServer> {
                 .toList();
     }
 
+    @ParameterizedTest
+    @CsvSource({"6", "20240101", "1767225600000", "18446744073709551615", "6 FORCE"})
+    void trimBefore_beyondTheNextVersion_removesNothing(String version) throws IOException {
+        assertThat(line("ETRIM 客户-1 BEFORE " + version))
+                .startsWith("-INVALIDARG version ")
+                .contains(" is beyond the end of the stream, whose next version is 5: ");
+        assertThat(versions("客户-1")).hasSize(5);
+    }
+
     @Test
-    void trimBefore_pastTheEnd_logsAWarning() throws IOException {
-        Logger logger = (Logger) LoggerFactory.getLogger(TrimCommand.class);
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        logger.addAppender(log);
-        try {
-            call("EAPPEND mistyped Named");
-            call("ETRIM mistyped BEFORE 1");
-            call("EAPPEND mistyped Named TIMESTAMP 1798002956759");
-            assertThat(line("ETRIM mistyped BEFORE 1767225600")).startsWith("-INVALIDARG");
-            assertThat(line("ETRIM mistyped BEFORE 1798002956759")).contains(" events :1 ");
-            call("ETRIM mistyped BEFORE 1798002956759");
-        } finally {
-            logger.detachAppender(log);
+    void trimWithoutKey_ofAStreamUnderAnotherKey_namesThatKey() throws IOException {
+        call("EAPPEND keyed Named PARTITION_KEY " + KEY);
+
+        for (String extent : List.of("KEEP 0", "BEFORE 1", "ALL", "ALL FORCE")) {
+            assertThat(line("ETRIM keyed " + extent))
+                    .startsWith("-INVALIDARG nothing was trimmed")
+                    .endsWith("; add PARTITION_KEY " + KEY);
         }
-        assertThat(log.list)
-                .map(ILoggingEvent::toString)
-                .filteredOn(message -> message.contains("mistyped"))
-                .singleElement()
-                .asString()
-                .startsWith("[WARN] ETRIM mistyped BEFORE 1798002956759 removes all events")
-                .endsWith("not a timestamp, and the last version is 1");
+        assertThat(line("ETRIM keyed ALL PARTITION_KEY " + KEY)).contains(" events :1 ");
+        assertThat(line("ETRIM keyed ALL")).endsWith(" events :0");
+    }
+
+    @Test
+    void trimWithoutKey_ofAStreamUnderItsDefaultKey_ignoresOtherKeys() throws IOException {
+        call("EAPPEND shared Named");
+        call("EAPPEND shared Named PARTITION_KEY " + KEY);
+
+        assertThat(line("ETRIM shared KEEP 0")).contains(" events :1 ");
+        assertThat(line("ETRIM shared KEEP 0")).endsWith(" events :0");
+        String deletion = "ETRIM shared ALL EVENT_ID " + ID;
+        assertThat(line(deletion)).startsWith("*4 ").as("a retry").isEqualTo(line(deletion));
+        assertThat(versions("shared")).hasSize(1);
     }
 
     @ParameterizedTest
-    @CsvSource({"1767225600", "1767225600000"})
-    void trimBefore_aTimeBeforeTheLastEvent_removesNothing(long time) throws IOException {
-        call("EAPPEND 客户-1 Named größe TIMESTAMP 1767225660001");
+    @CsvSource({"shared", "shared~"})
+    void repeatedDeletion_doesNotNameAnUnrelatedStream(String stream) throws IOException {
+        PartitionKey key = StreamId.of("shared").defaultPartitionKey();
+        call("EAPPEND " + stream + " Named PARTITION_KEY " + key);
+        call("EAPPEND " + stream + " Named PARTITION_KEY " + KEY);
 
-        assertThat(line("ETRIM 客户-1 BEFORE " + time))
-                .startsWith(
-                        "-INVALIDARG " + time + " looks like a timestamp (2026-01-01T00:00:00Z)")
-                .endsWith("is 5), or trim by time with XTRIM <stream> MINID 1767225600000");
-        assertThat(versions("客户-1")).hasSize(6);
-        assertThat(line("XTRIM 客户-1 MINID 1767225600000")).isEqualTo(":5");
-        assertThat(line("ETRIM 客户-1 BEFORE 6")).contains(" events :1 ");
-        assertThat(line("ETRIM 客户-1 BEFORE " + time)).endsWith(" events :0");
+        assertThat(line("ETRIM " + stream + " ALL")).contains(" events :1 ");
+        assertThat(line("ETRIM " + stream + " ALL")).endsWith(" events :0");
+        assertThat(versions(stream)).hasSize(1);
     }
 
     @Test
-    void trimBefore_aTime_canBeRetriedAfterANewerAppend() throws IOException {
-        String trim = "ETRIM 客户-1 BEFORE 1767225600 EVENT_ID " + ID;
-        String reply = line(trim);
-        call("EAPPEND 客户-1 Named größe TIMESTAMP 1767225660001");
+    void trimWithoutKey_ofSnapshots_usesTheKeyOfTheirStream() throws IOException {
+        call("EMAPPEND " + KEY + " 客户-1~ Snapshot".repeat(3));
 
-        assertThat(line(trim)).isEqualTo(reply).contains(" events :5 ");
+        assertThat(line("ETRIM 客户-1~ KEEP 1")).contains(" events :2 ");
+
+        call("EAPPEND 客户-1~ Snapshot");
+        assertThat(line("ETRIM 客户-1~ ALL")).contains("; add PARTITION_KEY " + KEY + " or ");
+        assertThat(versions("客户-1~")).containsExactly(2L);
+    }
+
+    @Test
+    void trimWithoutKey_ofSnapshots_findsThemIfBothKeysShareAPartition() throws IOException {
+        String stream =
+                Stream.iterate(0, i -> i + 1)
+                        .map(i -> "user-" + i)
+                        .filter(id -> partitionOf(id) == partitionOf(id + "~"))
+                        .findFirst()
+                        .orElseThrow();
+        PartitionKey key = StreamId.of(stream).defaultPartitionKey();
+        call("EAPPEND " + stream + "~ Snapshot PARTITION_KEY " + key);
+
+        assertThat(line("ETRIM " + stream + "~ KEEP 0")).contains(" events :1 ");
+    }
+
+    private int partitionOf(String stream) {
+        return server.node().partitioning().partitionOf(StreamId.of(stream).defaultPartitionKey());
     }
 
     @Test
@@ -138,7 +160,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(versions("客户-1")).containsExactly(3L, 4L);
         assertThat(line("ESLIFE 客户-1"))
                 .isEqualTo("*8 begins :0 first_version :3 last_version :4 can_expire :1");
-        assertThat(line("ETRIM 客户-1 BEFORE 99")).contains(" events :2 ");
+        assertThat(line("ETRIM 客户-1 BEFORE 5")).contains(" events :2 ");
         call("EAPPEND 客户-1 Named");
         assertThat(versions("客户-1")).as("later events stay").containsExactly(5L);
     }
@@ -167,20 +189,20 @@ class TrimTest extends AbstractServerTest<RealServer> {
 
     @Test
     void trimAll_terminatesDespiteContinuousAppends() throws IOException {
-        StreamOrder.Stored stored = deleteWithConcurrentAppends(Integer.MAX_VALUE);
+        EventDeletionRequest.Stored stored = deleteWithConcurrentAppends(Integer.MAX_VALUE);
 
         assertThat(versions("客户-1")).containsExactly(stored.lastVersion() + 1);
     }
 
     /** Deletes the stream, racing against {@code events} appends that each commit first. */
-    private StreamOrder.Stored deleteWithConcurrentAppends(int events) throws IOException {
+    private EventDeletionRequest.Stored deleteWithConcurrentAppends(int events) throws IOException {
         StreamId stream = StreamId.of("客户-1");
         PartitionKey key = stream.defaultPartitionKey();
         int[] left = {events};
-        StreamOrder.Maker maker =
+        EventDeletionRequest.Maker maker =
                 (reader, partitionId, watermark, user) -> {
-                    EraseOrder order =
-                            ExpiryOrders.trimAll(
+                    NewTombstone order =
+                            ExpiryTombstoneFactory.trimAll(
                                     reader, partitionId, stream, key, watermark, null, user);
                     if (left[0]-- > 0) {
                         call("EAPPEND 客户-1 Named");
@@ -188,7 +210,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
                     return order;
                 };
         return Objects.requireNonNull(
-                new StreamOrder(stream, key, /* id= */ null, Expiry.Trim.EVENT_NAME)
+                new EventDeletionRequest(stream, key, /* id= */ null, Expiry.Trim.EVENT_NAME)
                         .store(server.node(), "default", maker));
     }
 
@@ -219,8 +241,8 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(line(append + "5 if_exists"))
                 .startsWith("-WRONGVER current stream version is empty but expected exists");
         assertThat(line(append + "5 IF_EXISTS Named"))
-                .as("a stream")
-                .contains("stream_id IF_EXISTS ");
+                .startsWith("-INVALIDARG IF_EXISTS is valid only at the end");
+        line(append + "5");
         call("MULTI");
         assertThat(line(append + "6 IF_EXISTS"))
                 .startsWith("-INVALIDARG IF_EXISTS is not allowed inside MULTI");
@@ -275,7 +297,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
                     ETRIM $erased KEEP 1 | -INVALIDARG stream $erased is a system stream and cannot be erased or trimmed
                     ETRIM 客户-1 | -INVALIDARG unexpected end of input: expected KEEP, BEFORE or ALL
                     ETRIM 客户-1 KEEP -1 | -INVALIDARG unexpected string: expected number after KEEP, but got '-1'
-                    ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID or end of input, but got '3'
+                    ETRIM 客户-1 ALL 3 | -INVALIDARG unexpected string: expected PARTITION_KEY, EVENT_ID, FORCE or end of input, but got '3'
                     DEL 客户-1 | -ERR unknown command 'DEL': use ETRIM <stream_id> ALL to delete a stream permanently
                     XTRIM nobody MAXLEN 0 | :0
                     XTRIM nobody MAXLEN 0 KEEPREF | :0
@@ -290,7 +312,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
                     """)
     void edgeCases_leaveTheStoreUnchanged(String command, String reply) throws IOException {
         assertThat(line(command)).isEqualTo(reply);
-        assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
+        assertThat(server.node().features()).doesNotContain(FormatFeatures.EXPIRED);
     }
 
     @ParameterizedTest
@@ -334,7 +356,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(call("XTRIM 客户-1 MAXLEN 0").number()).isEqualTo(2);
         assertThat(call("XTRIM 客户-1 MINID 2000").number()).isZero();
 
-        assertThat(call("ETRIM 客户-1 KEEP 1").get("events").number()).isEqualTo(2);
+        assertThat(call("ETRIM 客户-1 KEEP 1 FORCE").get("events").number()).isEqualTo(2);
         assertThat(line("XREADGROUP GROUP größe worker STREAMS 客户-1 >")).contains("1004-4");
     }
 
@@ -377,7 +399,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
             assertThat(writer.callWithText("XTRIM", "客户-1", "MAXLEN", "4")).startsWith("-NOPERM");
             call("ACL SETUSER writer +@erase");
             assertThat(writer.call("ETRIM", "hidden", "KEEP", "0")).startsWith("-NOPERM");
-            assertThat(writer.call("ESLIFE", "hidden")).isEqualTo(writer.call("ESLIFE", "nobody"));
+            assertThat(writer.call("ESLIFE", "hidden")).startsWith("-NOPERM");
             assertThat(writer.callWithText("ETRIM", "客户-1", "KEEP", "4")).startsWith("*14");
             assertThat(writer.callWithText("ETRIM", "客户-1", "ALL")).startsWith("-NOPERM");
             call("ACL SETUSER writer ~客户-1~");

@@ -160,6 +160,18 @@ class XreadTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    void rangeAfterTheZeroId_excludesOnlyAnEntryWithThatId() throws IOException {
+        append("s", 1, 2);
+        append("epoch", 0, 2);
+
+        assertThat(ids("XRANGE s (0-0 +")).isEqualTo("1-0 2-1");
+        assertThat(ids("XRANGE s (0 +")).isEqualTo("1-0 2-1");
+        assertThat(ids("XREVRANGE s + (0-0")).isEqualTo("2-1 1-0");
+        assertThat(ids("XREVRANGE s + (0")).isEqualTo("2-1 1-0");
+        assertThat(ids("XRANGE epoch (0-0 +")).as("paging must end").isEqualTo("2-1");
+    }
+
+    @Test
     void trimmedEntryIds_remainValidStartPositions() throws IOException {
         append("s", 1, 2, 3);
         call("ETRIM s KEEP 1");

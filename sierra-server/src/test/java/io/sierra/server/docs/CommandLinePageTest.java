@@ -30,6 +30,8 @@ final class CommandLinePageTest {
                 Every command that takes `--dir` also accepts the server's configuration and [flags](#sierradb), and ignores the network and cluster settings.
                 Such a command needs `--node-index` only if the `[[nodes]]` entries differ in `dir`, cold storage or `segment.codec`.
                 Commands print results to standard output and errors to standard error. They show progress only on a terminal, except for `restore`.
+                A path or the value of a server flag must not be empty or start with `-`, `~` or `$`: write `./-data` for such a name.
+                Separate a short flag from its value, as in `-d data`. If the value of a server flag is the name of a command, write `--dir=backup`.
                 An argument that starts with `@` is taken literally and does not name an argument file.
                 """);
         page.table(

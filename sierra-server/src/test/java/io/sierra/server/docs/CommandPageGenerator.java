@@ -92,6 +92,15 @@ final class CommandPageGenerator {
     }
 
     /** Builds a command's page, with its subcommands before the first heading of {@code text}. */
+    private String readKind(CommandSpec command) {
+        String line = "\n* In a cluster: [current](../../concepts/guarantees.md#read-consistency)";
+        return switch (table.readKindOf(command)) {
+            case NONE, NODE -> "";
+            case CONNECTION -> line + ", except after `READONLY`";
+            case CURRENT -> line + ", even after `READONLY`";
+        };
+    }
+
     private String page(CommandSpec command, String text, Map<String, String> texts) {
         assertThat(text).as("text of %s", command.name()).contains("## See also");
         int firstHeading = ("\n" + text).indexOf("\n## ");
@@ -100,9 +109,12 @@ final class CommandPageGenerator {
         blocks.add(command.summary());
         blocks.add(syntax(command));
         blocks.add(
-                "* Since: %s\n* ACL categories: %s\n* Complexity: %s"
+                "* Since: %s\n* ACL categories: %s\n* Complexity: %s%s"
                         .formatted(
-                                table.since(command), categories(command), command.complexity()));
+                                table.since(command),
+                                categories(command),
+                                command.complexity(),
+                                readKind(command)));
         blocks.add(text.substring(0, firstHeading).strip());
         for (CommandSpec sub : command.withSubcommands().stream().skip(1).toList()) {
             blocks.add("## " + title(sub));

@@ -96,7 +96,9 @@ final class ErrorCatalog {
                             "The connection is not authenticated.",
                             "After you log in",
                             "Send `AUTH`, or `HELLO` with the `AUTH` option. See"
-                                    + " [Security](../operate/security.md)."),
+                                + " [Security](../operate/security.md). If the message contains"
+                                + " `the store requires a login`, the node [lacks its"
+                                + " password](../operate/security.md#the-store-remembers-its-login)."),
                     new Code(
                             "NOGROUP",
                             "The stream or the Redis Streams consumer group does not exist.",
@@ -108,7 +110,7 @@ final class ErrorCatalog {
                             "The user lacks a permission.",
                             NO,
                             """
-                            The user may not run the command, append to the stream or listen on the channel.
+                            The user may not run the command, read or append to the stream, or listen on the channel.
                             A subscription also ends with this error if its connection logs in as another user. See [Permissions](../operate/permissions.md).
                             """),
                     new Code(
@@ -162,6 +164,14 @@ final class ErrorCatalog {
                             BY_ENUM,
                             """
                             Besides the cases below, the server returns `TRYAGAIN` if a consumer group or a retention policy is being changed concurrently, or if a node has not loaded the users yet.
+                            """),
+                    new Code(
+                            "UNACKED",
+                            "A consumer group has yet to acknowledge an event that a trim would"
+                                    + " remove.",
+                            "Once the group has caught up",
+                            """
+                            Nothing was removed. See [Consumers and deleted events](../concepts/deleting-events.md#consumers-and-deleted-events).
                             """),
                     new Code(
                             "UNKNOWN",
@@ -266,9 +276,10 @@ final class ErrorCatalog {
                                 + " full."),
                     new Example(
                             new Failure.MemoryFull(MB, 256 * MB),
-                            "All clients together have exhausted `limits.memory_bytes`. The memory"
-                                    + " is released as commands complete and clients read their"
-                                    + " replies."),
+                            "Clients have used most of `limits.memory_bytes`. Large commands and"
+                                    + " replies are [rejected first](limits.md#overload). The"
+                                    + " memory is released as commands complete and clients read"
+                                    + " their replies."),
                     new Example(
                             new Failure.NoSuchSubscription(),
                             "The subscription id is unknown, or the subscription has ended. A"
@@ -282,6 +293,18 @@ final class ErrorCatalog {
                             "The partition has no quorum, or a leader election is in progress. The"
                                     + " server has already waited for `cluster.append_timeout_ms`."
                                     + " Check the nodes with `sierradb cluster status`."),
+                    new Example(
+                            new Failure.NoMajority(),
+                            "The node cannot confirm that it has all acknowledged events. Check the"
+                                + " nodes with `sierradb cluster status`. To read the events of the"
+                                + " last surviving node, send `READONLY`, or set `cluster.reads` if"
+                                + " the store has logins."),
+                    new Example(
+                            new Failure.UnconfirmedUsers(),
+                            "The node may have missed a change of the users. `PING`, `INFO`,"
+                                + " `sierradb cluster status` and the recovery commands [still"
+                                + " work](../operate/permissions.md#users-on-a-node-that-is-cut-off)."
+                                + " A login with a wrong password also gets this error."),
                     new Example(
                             new Failure.PartitionUnreachable(7),
                             "This node has no replica of the partition and cannot reach a node that"

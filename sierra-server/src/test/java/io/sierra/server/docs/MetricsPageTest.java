@@ -29,7 +29,8 @@ final class MetricsPageTest {
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
     private static final Pattern ALERT =
             Pattern.compile("- alert: (\\w+)\\s+([\\s\\S]*?)\\s+labels:");
-    private static final Pattern DECLARATION = Pattern.compile("\\bout\\.\\w+\\(\\s*\"(\\w+)\"");
+    private static final Pattern DECLARATION =
+            Pattern.compile("\\b(?:out\\.\\w+\\(|PREFIX \\+)\\s*\"(\\w+)\"");
 
     /** A page section for the metrics whose unprefixed names start with the regex {@code names}. */
     private record Section(String title, String names, String notes) {}

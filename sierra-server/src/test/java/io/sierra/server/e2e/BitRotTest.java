@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
-import io.sierra.cluster.ScrubOptions;
+import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
@@ -46,9 +46,10 @@ final class BitRotTest {
     void start() throws IOException {
         node = LocalNode.open(NodeOptions.in(directory).withStore(STORE));
         // Like the launcher, keep a copy of the users, whose partition may go offline.
-        AccessOptions access = new AccessOptions(null, null, directory.resolve("users.acl"), false);
+        AccessControlOptions access =
+                new AccessControlOptions(null, null, directory.resolve("users.acl"), false);
         server =
-                SierraServer.start(
+                TestServer.startOn(
                         node, new TestServer.Settings().toOptions(), access, /* tls= */ null);
         client = new Jedis("127.0.0.1", server.localAddress().getPort(), RespClient.TIMEOUT_MILLIS);
     }
@@ -67,8 +68,10 @@ final class BitRotTest {
             append(client, "rotten");
         }
         flip(directory.resolve("buckets/00000/segments/0000000000/data.evts"), 5_000);
-        node.startScrub(
-                new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
+        node.maintenance()
+                .startScrub(
+                        new ScrubOptions(
+                                Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
         while (node.scrubStatus().passes() == 0) {
             PollingSupport.pause();
         }
@@ -135,7 +138,8 @@ final class BitRotTest {
         while (node.status().buckets().getFirst().segments() < 3) {
             append(client, "rotten");
         }
-        node.startScrub(new ScrubOptions(Duration.ZERO, 1, Duration.ofHours(1), Duration.ZERO));
+        node.maintenance()
+                .startScrub(new ScrubOptions(Duration.ZERO, 1, Duration.ofHours(1), Duration.ZERO));
         int partition = node.reader().watermark(0) > 0 ? 0 : 1;
         flip(directory.resolve("buckets/00000/segments/0000000000/data.evts"), 5_000);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.GatedDevice;
 import io.sierra.server.testing.RealCluster;
@@ -11,8 +12,10 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.testing.ThreadGate;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -41,7 +44,11 @@ final class CachedReadsTest {
         node =
                 LocalNode.open(
                         NodeOptions.in(directory).withStore(STORE),
-                        GatedDevice.withHeldReads(directory, "0000000000/data.evts", disk));
+                        GatedDevice.withHeldReads(directory, "0000000000/data.evts", disk),
+                        InstantSource.system(),
+                        DeadlineOptions.DEFAULT,
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         TestServer.Settings settings = new TestServer.Settings();
         settings.eventLoops = 1;
         settings.readerThreads = 1;

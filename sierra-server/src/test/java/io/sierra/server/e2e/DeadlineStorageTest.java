@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.GatedDevice;
 import io.sierra.server.testing.RespClient;
@@ -14,8 +15,9 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.deadline.internal.DeadlineStatus;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineStatus;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
@@ -65,8 +67,9 @@ final class DeadlineStorageTest {
                         NodeOptions.in(data()).withStore(STORE),
                         GatedDevice.withHeldArchive(data(), gate),
                         InstantSource.system(),
-                        DeadlineOptions.DEFAULT.withClock(
-                                () -> Instant.ofEpochMilli(millis.get())));
+                        DeadlineOptions.DEFAULT.withClock(() -> Instant.ofEpochMilli(millis.get())),
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
         client = new RespClient(server.localAddress());
     }
@@ -197,12 +200,12 @@ final class DeadlineStorageTest {
         try (EventStore store = EventStore.open(data(), STORE)) {
             Archiver archiver =
                     new Archiver(
-                            store,
+                            store.engine(),
                             FileDevice.open(data()),
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
                             InstantSource.system(),
-                            Duration.ZERO);
-            while (!store.bucket(0).archive().has(0)) {
+                            new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
+            while (!store.engine().bucket(0).archive().has(0)) {
                 PollingSupport.pause(); // until the segment is listed
                 archiver.moveWhatIsDue();
             }

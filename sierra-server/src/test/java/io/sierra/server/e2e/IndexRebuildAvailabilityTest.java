@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.GatedDevice;
@@ -12,11 +13,13 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.testing.ThreadGate;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -94,7 +97,11 @@ final class IndexRebuildAvailabilityTest {
                 LocalNode.open(
                         NodeOptions.in(directory).withStore(STORE),
                         GatedDevice.open(
-                                directory, "buckets/00001/segments/0000000000/index", gate));
+                                directory, "buckets/00001/segments/0000000000/index", gate),
+                        InstantSource.system(),
+                        DeadlineOptions.DEFAULT,
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
     }
 

@@ -11,7 +11,7 @@ import io.lettuce.core.output.IntegerOutput;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.ProtocolKeyword;
 import io.lettuce.core.protocol.ProtocolVersion;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
@@ -53,7 +53,9 @@ class LoginTest {
 
     @BeforeAll
     static void start() throws Exception {
-        server = new RealServer(s -> s.access = new AccessOptions("secret", null, null, true));
+        server =
+                new RealServer(
+                        s -> s.access = new AccessControlOptions("secret", null, null, true));
         try (RespClient admin = server.connect()) {
             admin.call("AUTH", "secret");
             String made =

@@ -7,12 +7,12 @@ import io.sierra.server.e2e.AppendLedger.SentAppend;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.check.CheckListener;
-import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreCheckFinding;
+import io.sierra.storage.check.StoreCheckListener;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
@@ -46,13 +46,13 @@ class OnlineBackupTest {
                     "backup (\\S+): .* events in ([\\d,]+) segments, .*; ([\\d,]+) segments, .*"
                             + " copied in .*");
 
-    private static final CheckListener NO_CORRUPTION =
-            new CheckListener() {
+    private static final StoreCheckListener NO_CORRUPTION =
+            new StoreCheckListener() {
                 @Override
                 public void read(long lengthBytes) {}
 
                 @Override
-                public void found(Finding finding) {
+                public void found(StoreCheckFinding finding) {
                     throw new AssertionError(finding);
                 }
 
@@ -232,7 +232,7 @@ class OnlineBackupTest {
 
     /** Returns the event ids of each partition of an intact store, in sequence order. */
     private static List<List<String>> events(Path directory) throws IOException {
-        MetaFile meta;
+        StoreMetadata meta;
         try (StoreFiles files = StoreFiles.open(directory)) {
             StoreCheck check = new StoreCheck(files, NO_CORRUPTION);
             check.verify(StoreCheck.threads());

@@ -2,12 +2,12 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.store.S3Server;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.meta.BackupTimestampFiles;
 import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
+import io.sierra.tools.store.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +35,7 @@ final class S3BackupTest {
                             "backup",
                             target,
                             "--follow",
+                            "--keep-days=forever",
                             "--interval=0.1",
                             "--staging-dir=" + home.resolve("staging"),
                             "--address=127.0.0.1:" + server.address().getPort())) {
@@ -81,7 +82,7 @@ final class S3BackupTest {
         }
         assertThat(log)
                 .content()
-                .contains("io.sierra.storage.EventStore")
+                .contains("io.sierra.storage.engine.StoreEngine")
                 .doesNotContain("software.amazon");
     }
 
@@ -90,7 +91,10 @@ final class S3BackupTest {
             throws IOException, InterruptedException {
         for (int report = 0; report < 2; report++) {
             Instant start = Instant.now();
-            while (LastBackup.of(home.resolve("live")).filter(start::isBefore).isEmpty()) {
+            while (new BackupTimestampFiles(home.resolve("live"))
+                    .last()
+                    .filter(start::isBefore)
+                    .isEmpty()) {
                 if (!follower.isAlive() || Instant.now().isAfter(start.plusSeconds(120))) {
                     follower.kill();
                     throw new AssertionError("no recovery point: " + follower.log());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.GatedDevice;
 import io.sierra.server.testing.RespClient;
@@ -14,6 +15,8 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
@@ -77,12 +80,12 @@ final class SlowColdStorageTest {
         try (EventStore store = EventStore.open(home.resolve("data"), STORE)) {
             Archiver archiver =
                     new Archiver(
-                            store,
+                            store.engine(),
                             FileDevice.open(home.resolve("data")),
                             new ArchiveOptions(archive.toString(), Duration.ZERO),
                             InstantSource.system(),
-                            Duration.ZERO);
-            while (!store.bucket(0).archive().has(1)) {
+                            new ArchiveGracePeriod(Duration.ZERO, System::nanoTime));
+            while (!store.engine().bucket(0).archive().has(1)) {
                 LockSupport.parkNanos(
                         TimeUnit.MILLISECONDS.toNanos(10)); // until the segment is listed
                 archiver.moveWhatIsDue();
@@ -106,7 +109,11 @@ final class SlowColdStorageTest {
         node =
                 LocalNode.open(
                         NodeOptions.in(data).withStore(STORE),
-                        GatedDevice.withHeldArchive(data, gate));
+                        GatedDevice.withHeldArchive(data, gate),
+                        InstantSource.system(),
+                        DeadlineOptions.DEFAULT,
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
     }
 

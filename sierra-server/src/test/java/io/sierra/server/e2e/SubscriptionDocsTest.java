@@ -47,8 +47,8 @@ class SubscriptionDocsTest {
 
     private static final Pattern SYNTAX_ERROR =
             Pattern.compile(
-                    "INVALIDARG (?!the clock of)|ERR (unknown|wrong number|syntax|Error in ACL|.*"
-                            + " not an integer)");
+                    "INVALIDARG (?!the clock of|nothing was erased)|ERR (unknown|wrong"
+                            + " number|syntax|Error in ACL|.* not an integer)");
 
     private static final String PROMPT = "> ";
     private static final String ERROR = "(error) ";

@@ -10,8 +10,8 @@ import io.lettuce.core.SslOptions;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.connection.TlsEntrance;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.connection.TlsEndpoint;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
@@ -88,11 +88,11 @@ class TlsTest {
         TlsFiles tls =
                 new TlsFiles(identity.certificate(), identity.key(), null, clientAuthorities);
         server =
-                SierraServer.start(
+                TestServer.startOn(
                         node,
                         new TestServer.Settings().toOptions(),
-                        AccessOptions.OPEN,
-                        new TlsEntrance(
+                        AccessControlOptions.OPEN,
+                        new TlsEndpoint(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                                 isOnly,
                                 TlsContext.of(tls)));

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.server.internal.ConsumerClock;
+import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
@@ -215,7 +215,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     @Test
     void oldDeadlineThatFinishes_isRemovedWithoutCoveringTheEventsSince() throws Exception {
         calls.ok("ELATER +365d {a}old Due");
-        calls.repeat(FinishedDeadlines.MAX_DISTANCE + 1, "EAPPEND {a}other Noted");
+        calls.repeat(FinishedDeadlineScanner.MAX_DISTANCE + 1, "EAPPEND {a}other Noted");
         calls.ok("ELATER +365d {a}old Due");
         calls.ok("ELATER +365d {a}old Due");
 

@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.retention.DeadlineTombstonePlanner.Planned;
-import io.sierra.server.retention.SequenceRanges.Range;
+import io.sierra.server.retention.SequenceRangeCollector.Range;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -65,7 +65,7 @@ final class DeadlineTombstonePlannerTest {
 
     @Test
     void sequenceRanges_joinOnlyCloseSequences_inAnyOrder() {
-        SequenceRanges ranges = new SequenceRanges(10);
+        SequenceRangeCollector ranges = new SequenceRangeCollector(10);
         List.of(20L, 0L, 100L, 31L, 10L, 5L, 95L).forEach(ranges::add);
 
         assertThat(ranges.ascending())

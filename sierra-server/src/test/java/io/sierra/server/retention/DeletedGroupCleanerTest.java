@@ -4,9 +4,11 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.streams.StreamGroups;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StateMemoryBudget;
+import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.server.testing.ManualClock;
-import io.sierra.storage.Features;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;
 import java.time.Duration;
 import java.util.List;
@@ -94,8 +96,10 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
     void nodeThatMissedTheDeletion_dropsItsLoadedGroup() throws Exception {
         enableTrims();
         calls.ok("XGROUP CREATE jobs old 0 MKSTREAM");
-        try (StreamGroups other = new StreamGroups(server.node(), 0, 64 << 20)) {
-            StreamGroups.Question<List<String>> names =
+        try (StreamGroupManager other =
+                new StreamGroupManager(
+                        server.node(), 0, new StateMemoryBudget(64 << 20), ConsumerClock.SYSTEM)) {
+            StreamGroupManager.Question<List<String>> names =
                     stored -> List.copyOf(stored.all().keySet());
             assertThat(other.ask(StreamId.of("jobs"), names)).containsExactly("old");
 
@@ -112,7 +116,7 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
         for (int i = 0; i < DeletedGroupCleaner.MIN_GROUPS_FOR_FIRST_TRIM; i++) {
             if (i == 3) {
                 clean();
-                assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
+                assertThat(server.node().features()).doesNotContain(FormatFeatures.EXPIRED);
             }
             calls.ok("XGROUP CREATE job:" + i + " g 0 MKSTREAM");
             calls.ok("XGROUP DESTROY job:" + i + " g");

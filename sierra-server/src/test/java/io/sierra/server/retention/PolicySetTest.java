@@ -9,8 +9,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class PolicySetTest {
-    private static final Rule ORDERS = new Rule("order-*", Rule.Keep.DAYS, 30);
-    private static final Rule EXCEPTION = new Rule("order-1", Rule.Keep.FOREVER, 0);
+    private static final RetentionPolicy ORDERS =
+            new RetentionPolicy("order-*", RetentionPolicy.Keep.DAYS, 30);
+    private static final RetentionPolicy EXCEPTION =
+            new RetentionPolicy("order-1", RetentionPolicy.Keep.FOREVER, 0);
     private static final PolicySet POLICIES = new PolicySet(List.of(ORDERS, EXCEPTION));
 
     @Test
@@ -24,7 +26,7 @@ final class PolicySetTest {
     @ParameterizedTest
     @ValueSource(strings = {"order-1~", "order-1~*"})
     void policyOnSnapshotStream_overridesInheritedPolicy(String pattern) {
-        Rule own = new Rule(pattern, Rule.Keep.DAYS, 1);
+        RetentionPolicy own = new RetentionPolicy(pattern, RetentionPolicy.Keep.DAYS, 1);
         PolicySet policies = POLICIES.with(own);
 
         assertThat(policies.of(StreamId.of("order-1~"))).isEqualTo(own);
@@ -34,7 +36,7 @@ final class PolicySetTest {
 
     @Test
     void inheritedExactPolicy_overridesPrefixPolicyOfSameName() {
-        Rule prefix = new Rule("order-1*", Rule.Keep.DAYS, 1);
+        RetentionPolicy prefix = new RetentionPolicy("order-1*", RetentionPolicy.Keep.DAYS, 1);
         PolicySet policies = POLICIES.with(prefix);
 
         assertThat(policies.of(StreamId.of("order-1~"))).isEqualTo(EXCEPTION);
@@ -44,7 +46,11 @@ final class PolicySetTest {
     @Test
     void streamIdOfMaximumLength_hasNoSnapshotStream() {
         String name = "order-" + "x".repeat(StreamId.MAX_LENGTH_BYTES - "order-".length());
-        PolicySet policies = new PolicySet(List.of(ORDERS, new Rule(name, Rule.Keep.FOREVER, 0)));
+        PolicySet policies =
+                new PolicySet(
+                        List.of(
+                                ORDERS,
+                                new RetentionPolicy(name, RetentionPolicy.Keep.FOREVER, 0)));
 
         assertThat(policies.within(ORDERS)).containsExactly(name);
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.server.internal.ConsumerClock;
+import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
@@ -98,8 +98,8 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
         calls.ok("EERASE late - +");
         calls.ok(late);
         calls.ok("EERASE {a}erased 0 0");
-        calls.ok("ETRIM deleted ALL");
-        calls.ok("ETRIM trimmed KEEP 0");
+        calls.ok("ETRIM deleted ALL FORCE");
+        calls.ok("ETRIM trimmed KEEP 0 FORCE");
         calls.ok("EERASE trimmed - +");
 
         assertThat(log()).containsOnlyOnce("secret");
@@ -113,7 +113,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
         park("{a}~", "{a}kept~");
         calls.ok("EAPPEND {a} Noted");
 
-        calls.ok("ETRIM {a} ALL");
+        calls.ok("ETRIM {a} ALL FORCE");
 
         assertThat(log()).containsOnlyOnce("secret");
         assertThat(reasonsInFiles("{a}~", "{a}kept~")).containsOnly("{a}kept~");
@@ -127,7 +127,8 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
         calls.ok(deliver(calls, "twice").replace("secret-of-twice", "later"));
         calls.ok("EAPPEND trimmed Noted");
 
-        Stream.of("kept", "trimmed", "twice").forEach(id -> calls.ok("ETRIM " + id + " KEEP 1"));
+        Stream.of("kept", "trimmed", "twice")
+                .forEach(id -> calls.ok("ETRIM " + id + " KEEP 1 FORCE"));
 
         assertThat(log()).containsOnlyOnce("secret");
         assertThat(reasons(calls)).containsExactlyInAnyOrder("secret-of-kept", "later");
@@ -154,7 +155,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     void erasureAfterATrim_removesTheReasonFromARestoredBackup() throws Exception {
         park("a");
         String first = run("backup", "target", "--address", address()).split("[ :]", -1)[1];
-        calls.ok("ETRIM a KEEP 0");
+        calls.ok("ETRIM a KEEP 0 FORCE");
         calls.ok("EERASE a - +");
         run("backup", "target", "--address", address());
         stop();
@@ -168,7 +169,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     @Test
     void reason_isStoredOnce_isHidden_andKeepsTheDeadline() throws IOException {
         calls.ok("EAPPEND {a}other Noted");
-        calls.ok("ETRIM {a}other ALL");
+        calls.ok("ETRIM {a}other ALL FORCE");
         String rejection = deliver(calls, "a");
         calls.ok("ELATER +1d a Expired");
         calls.ok(rejection);
@@ -186,8 +187,8 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     @Test
     void cleanup_keepsOnlyTheReasonsOfParkedEvents() throws Exception {
         park("{a}before", "{a}kept", "{a}after");
-        calls.ok("ETRIM {a}before KEEP 0");
-        calls.ok("ETRIM {a}after KEEP 0");
+        calls.ok("ETRIM {a}before KEEP 0 FORCE");
+        calls.ok("ETRIM {a}after KEEP 0 FORCE");
 
         new DeadlineRecordCleaner(
                         server.node(), Duration.ofSeconds(1), () -> true, ConsumerClock.SYSTEM)

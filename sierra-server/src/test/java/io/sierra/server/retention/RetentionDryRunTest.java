@@ -2,10 +2,8 @@ package io.sierra.server.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.retention.internal.PolicyPreview;
-import io.sierra.server.retention.internal.PolicyVisibility;
 import io.sierra.server.testing.RespReply;
-import io.sierra.storage.Features;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -59,7 +57,7 @@ class RetentionDryRunTest extends AbstractSingleNodeTest {
         assertThat(calls.error("ERETAIN CLOCK 2026-01-01 DRYRUN")).contains("end of input");
 
         assertThat(calls.ok("ERETAIN").elements()).isEmpty();
-        assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
+        assertThat(server.node().features()).doesNotContain(FormatFeatures.EXPIRED);
     }
 
     @Test
@@ -92,7 +90,9 @@ class RetentionDryRunTest extends AbstractSingleNodeTest {
     }
 
     private PolicyPreview previewWithLimits(int maxListed, int maxRead) throws IOException {
-        return new PolicyDryRun(server.node(), PolicyVisibility.UNRESTRICTED, maxListed, maxRead)
-                .ofSetting(PolicySet.NONE, new Rule("t-*", Rule.Keep.DAYS, 1));
+        return new PolicyDryRun(
+                        server.node(), new PolicyVisibility(/* user= */ null), maxListed, maxRead)
+                .ofSetting(
+                        PolicySet.NONE, new RetentionPolicy("t-*", RetentionPolicy.Keep.DAYS, 1));
     }
 }

@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.groups.SetAsideStreams;
+import io.sierra.groups.ParkedStreamFinder;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.util.List;
@@ -34,7 +34,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
                 calls.ok("EACK " + id + " " + push.get(2).number());
             }
         }
-        SetAsideStreams parked = new SetAsideStreams(server.node());
+        ParkedStreamFinder parked = new ParkedStreamFinder(server.node());
         while (!parked.firstSequences().isEmpty()) {
             try (RetentionTestClient member =
                     new RetentionTestClient(server.connect())) { // leaving stores the checkpoint
@@ -95,7 +95,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
     void explicitTrim_removesParkedEvent_andGroupResumesAfterIt(String how, String trim)
             throws Exception {
         park("größe", 2);
-        calls.ok("ETRIM größe " + trim);
+        calls.ok("ETRIM größe " + trim + " FORCE");
         calls.repeat(2, "EAPPEND größe Poison");
 
         assertThat(calls.ok("EGROUP g " + how + " größe").number()).isEqualTo(1);
@@ -109,9 +109,9 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
     @Test
     void fullyTrimmedParkedStream_isUnparkedAfterRetry() throws Exception {
         park("größe", 2);
-        calls.ok("ETRIM größe ALL");
+        calls.ok("ETRIM größe ALL FORCE");
         calls.ok("EGROUP g RETRY");
-        assertThat(new SetAsideStreams(server.node()).firstSequences()).hasSize(1);
+        assertThat(new ParkedStreamFinder(server.node()).firstSequences()).hasSize(1);
 
         consume();
     }

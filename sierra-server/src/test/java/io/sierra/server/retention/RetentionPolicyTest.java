@@ -3,10 +3,10 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.testing.RespReply;
-import io.sierra.storage.Features;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     private static final String KEY = "0190a000-0000-7000-8000-000000000001";
 
     private boolean hasFeature() {
-        return server.node().features().contains(Features.EXPIRED);
+        return server.node().features().contains(FormatFeatures.EXPIRED);
     }
 
     @Test
@@ -215,7 +215,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
         String append = "EAPPEND $retention RuleSet PAYLOAD " + rules + " PARTITION_KEY ";
         calls.repeat(2, append + key);
         assertThat(hasFeature()).isFalse();
-        assertThat(calls.error(append + OwnStreams.KEY_OF_RULES)).endsWith("use ERETAIN");
+        assertThat(calls.error(append + SystemStreams.KEY_OF_RULES)).endsWith("use ERETAIN");
 
         calls.ok("ERETAIN t-* FOREVER");
         calls.ok("ERETAIN u-* FOREVER");
@@ -225,7 +225,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
         assertThat(calls.ok("ERETAIN").elements()).hasSize(2);
         assertThat(calls.ok("ESCAN $retention - + PARTITION_KEY " + key).events()).hasSize(2);
         assertThat(calls.error(append + key)).endsWith("use ERETAIN");
-        assertThat(calls.error("EERASE $retention - + PARTITION_KEY " + OwnStreams.KEY_OF_RULES))
+        assertThat(calls.error("EERASE $retention - + PARTITION_KEY " + SystemStreams.KEY_OF_RULES))
                 .endsWith("is a system stream and cannot be erased or trimmed");
     }
 
@@ -277,7 +277,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
                         .text();
         calls.append("$group-mine", 1);
         for (String stream : List.of("$group-mine", "$group-copy")) {
-            for (int i = 0; i < GroupStreamTrimmer.MIN_TRIMMED_STATES + 10; i++) {
+            for (int i = 0; i < GroupStateHistoryTrimmer.MIN_TRIMMED_STATES + 10; i++) {
                 server.appendUnchecked(
                         stream, StreamId.of(stream).defaultPartitionKey(), "GroupChanged", state);
             }
@@ -288,7 +288,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
 
         isEnabled = true;
         restart();
-        calls.awaitFirst("$group-copy", GroupStreamTrimmer.MIN_TRIMMED_STATES + 6);
+        calls.awaitFirst("$group-copy", GroupStateHistoryTrimmer.MIN_TRIMMED_STATES + 6);
         assertThat(calls.first("$group-mine")).as("begins with an event of a client").isZero();
         assertThat(calls.ok("ESUBS GROUPS").elements())
                 .extracting(group -> group.get("group").text())

@@ -11,7 +11,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.age.SegmentAges;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -106,8 +106,8 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
     /** Returns the payloads of the tombstones with this event name, from all partitions. */
     List<String> tombstones(String name, int partitions) {
         return IntStream.range(0, partitions)
-                .mapToObj(
-                        id -> ok("ESCAN $erased - + COUNT 1000 PARTITION_KEY " + Erasure.keyOf(id)))
+                .mapToObj(id ->
+                        ok("ESCAN $erased - + COUNT 1000 PARTITION_KEY " + Tombstone.keyOf(id)))
                 .flatMap(page -> page.events().stream())
                 .filter(event -> event.get("event_name").text().equals(name))
                 .map(event -> event.get("payload").text())

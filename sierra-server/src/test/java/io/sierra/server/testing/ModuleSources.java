@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists the source files of the modules' jars, including those of deprecated classes. */
+/** Lists the source files of the modules' jars. */
 public final class ModuleSources {
     private ModuleSources() {}
 
@@ -15,10 +15,6 @@ public final class ModuleSources {
         List<Path> files = new ArrayList<>();
         for (String module : modules) {
             files.addAll(filesIn(Path.of("..", module, "src/main/java")));
-            Path deprecated = Path.of("..", module, "src/compat/java");
-            if (Files.exists(deprecated)) {
-                files.addAll(filesIn(deprecated));
-            }
         }
         return files;
     }

@@ -1,13 +1,14 @@
 package io.sierra.server.testing;
 
-import io.sierra.cluster.ClusterOptions;
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
@@ -44,8 +45,11 @@ public final class RealCluster implements AutoCloseable {
     /** The append timeout of the nodes that start from now on. */
     public Duration appendTimeout = Duration.ofSeconds(10);
 
+    /** True if the nodes that start from now on have {@code cluster.reads = local}. */
+    public boolean readsLocally;
+
     /** The access options, by node index. */
-    public IntFunction<AccessOptions> access = _ -> AccessOptions.OPEN;
+    public IntFunction<AccessControlOptions> access = _ -> AccessControlOptions.OPEN;
 
     /** The member timeout of consumer groups. */
     public int memberTimeoutMillis = 45_000;
@@ -139,6 +143,7 @@ public final class RealCluster implements AutoCloseable {
                         /* keys= */ null,
                         /* moveBytesPerSecond= */ 16_000_000,
                         advertised.apply(index),
+                        /* tlsAddress= */ "",
                         "test",
                         appendTimeout);
         LocalNode node =
@@ -146,12 +151,15 @@ public final class RealCluster implements AutoCloseable {
                         NodeOptions.in(data(index)).withStore(store).withCluster(cluster),
                         disk.apply(index, FileDevice.open(data(index))),
                         clocks.get(index),
-                        deadlines.apply(index));
+                        deadlines.apply(index),
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         TestServer.Settings settings = new TestServer.Settings();
         settings.address =
                 new InetSocketAddress(settings.address.getAddress(), clientPort.applyAsInt(index));
         settings.maxConnections = 1_000;
         settings.memberTimeoutMillis = memberTimeoutMillis;
+        settings.readsLocally = readsLocally;
         settings.access = access.apply(index);
         running[index] = new Running(node, RealServer.serve(node, settings));
     }

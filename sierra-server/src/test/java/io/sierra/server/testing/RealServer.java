@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.config.CloneOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
@@ -13,7 +15,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
-import io.sierra.server.streams.StreamGroups;
+import io.sierra.server.config.ConfigGetValues;
+import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -72,19 +75,23 @@ public final class RealServer implements ServerUnderTest {
                         NodeOptions.in(directory).withStore(store),
                         settings.device.apply(FileDevice.open(directory)),
                         settings.clock,
-                        settings.deadlines);
+                        settings.deadlines,
+                        /* zone= */ "",
+                        CloneOptions.OFF);
         server = serve(node, settings);
     }
 
     /** Starts a server for a node, and closes the node if that fails. */
-    static SierraServer serve(LocalNode node, TestServer.Settings settings) throws IOException {
+    public static SierraServer serve(Node node, TestServer.Settings settings) throws IOException {
         try {
             return SierraServer.start(
                     node,
                     settings.toOptions(),
                     settings.access,
                     /* tls= */ null,
-                    settings.retention);
+                    settings.retention,
+                    ConfigGetValues.NONE,
+                    settings.consumerClock);
         } catch (IOException | RuntimeException e) {
             node.close();
             throw e;
@@ -144,7 +151,7 @@ public final class RealServer implements ServerUnderTest {
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
-    public StreamGroups streamGroups() {
+    public StreamGroupManager streamGroups() {
         return server.streamGroups();
     }
 

@@ -1,12 +1,16 @@
 package io.sierra.server.testing;
 
+import io.sierra.cluster.Node;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.connection.DefaultProtocol;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.config.ConfigGetValues;
+import io.sierra.server.config.DefaultRespVersion;
 import io.sierra.server.connection.FrontEndOptions;
+import io.sierra.server.connection.TlsEndpoint;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.retention.RetentionOptions;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** A server on a free port, backed by a {@link FakeNode}. */
 public final class TestServer implements ServerUnderTest {
@@ -28,7 +33,24 @@ public final class TestServer implements ServerUnderTest {
     public TestServer(Consumer<Settings> change) throws IOException {
         Settings settings = new Settings();
         change.accept(settings);
-        server = SierraServer.start(node, settings.toOptions(), settings.access, /* tls= */ null);
+        server = startOn(node, settings.toOptions(), settings.access, /* tls= */ null);
+    }
+
+    /** Starts a server on any node, with TLS unless {@code tls} is null. */
+    public static SierraServer startOn(
+            Node node,
+            FrontEndOptions options,
+            AccessControlOptions access,
+            @Nullable TlsEndpoint tls)
+            throws IOException {
+        return SierraServer.start(
+                node,
+                options,
+                access,
+                tls,
+                RetentionOptions.DEFAULT,
+                ConfigGetValues.NONE,
+                ConsumerClock.SYSTEM);
     }
 
     @Override
@@ -53,10 +75,12 @@ public final class TestServer implements ServerUnderTest {
 
         public int eventLoops = 2;
 
-        public DefaultProtocol protocol = DefaultProtocol.AUTO;
+        public DefaultRespVersion protocol = DefaultRespVersion.AUTO;
 
         /** True if appends must have an EXPECTED_VERSION. */
         public boolean strict;
+
+        public boolean readsLocally;
 
         public RespLimits limits = RespLimits.DEFAULT;
 
@@ -65,6 +89,9 @@ public final class TestServer implements ServerUnderTest {
         /** Retention options with a short interval, so that policies apply within milliseconds. */
         public RetentionOptions retention =
                 new RetentionOptions(/* isEnabled= */ false, Duration.ofMillis(20));
+
+        /** Clock of a real server's consumer groups. */
+        public ConsumerClock consumerClock = ConsumerClock.SYSTEM;
 
         /** Clock of a real node's store. */
         public ShiftedClock clock = new ShiftedClock();
@@ -91,33 +118,28 @@ public final class TestServer implements ServerUnderTest {
         /** Number of deliveries after which an entry is parked. */
         public int maxDeliveries;
 
-        public AccessOptions access = AccessOptions.OPEN;
+        public AccessControlOptions access = AccessControlOptions.OPEN;
 
         public FrontEndOptions toOptions() {
             FrontEndOptions defaults = FrontEndOptions.defaultsAt(address);
             return new FrontEndOptions(
-                    address,
-                    eventLoops,
-                    protocol,
-                    strict,
-                    limits,
-                    maxConnections,
-                    maxInFlight,
-                    64L << 20,
-                    1 << 20,
-                    256 << 10,
-                    memoryBytes,
-                    readerThreads,
-                    readerQueueLength,
-                    pageBytes,
-                    maxBlockMillis,
                     "test-peer",
-                    defaults.idsLikeOptions(),
-                    defaults.keepaliveSeconds(),
-                    defaults.slowerThanMicros(),
-                    defaults.slowLogLength(),
-                    memberTimeoutMillis,
-                    maxDeliveries);
+                    new FrontEndOptions.Listener(
+                            address,
+                            eventLoops,
+                            maxConnections,
+                            defaults.listener().keepaliveSeconds()),
+                    new FrontEndOptions.RequestRules(
+                            protocol,
+                            strict,
+                            limits,
+                            defaults.requests().idsLikeOptions(),
+                            readsLocally),
+                    new FrontEndOptions.BufferLimits(maxInFlight, 64L << 20, 1 << 20, memoryBytes),
+                    new FrontEndOptions.ReadLimits(
+                            readerThreads, readerQueueLength, pageBytes, maxBlockMillis),
+                    defaults.slowLog(),
+                    new FrontEndOptions.GroupLimits(memberTimeoutMillis, maxDeliveries));
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.server.year;
 
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.storage.age.ClockWatch;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.storage.age.ClockJumpDetector;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,7 +22,7 @@ final class SteppedClock implements InstantSource, ConsumerClock {
     }
 
     void step(Duration step) {
-        if (step.compareTo(ClockWatch.MAX_STEP) >= 0) {
+        if (step.compareTo(ClockJumpDetector.MAX_STEP) >= 0) {
             throw new IllegalArgumentException("a step of " + step + " suspends retention");
         }
         offsetNanos.addAndGet(step.toNanos());

@@ -2,18 +2,18 @@ package io.sierra.server.year;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.backup.BackupListener;
+import io.sierra.backup.BackupTargetLocation;
+import io.sierra.backup.continuous.ContinuousBackup;
+import io.sierra.backup.continuous.ContinuousBackupOptions;
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.server.cli.transfer.Credentials;
-import io.sierra.server.cli.transfer.RemoteServer;
-import io.sierra.server.cli.transfer.RemoteStore;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.testing.RealServer;
-import io.sierra.storage.backup.BackupListener;
-import io.sierra.storage.backup.internal.FollowOptions;
-import io.sierra.storage.backup.internal.delta.ContinuousBackup;
-import io.sierra.storage.backup.internal.targets.TargetLocation;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.tools.remote.Credentials;
+import io.sierra.tools.remote.RemoteBackupSource;
+import io.sierra.tools.remote.RemoteServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -43,15 +43,15 @@ final class YearBackup {
 
     YearBackup(Path home, Plan plan, InstantSource clock) throws IOException {
         this.home = home;
-        FollowOptions options =
-                new FollowOptions(
+        ContinuousBackupOptions options =
+                new ContinuousBackupOptions(
                         Optional.of(Duration.ofDays(plan.weekDays())),
                         /* foldBytes= */ OptionalLong.empty(),
                         /* takesOver= */ false,
                         /* skipsChecksums= */ false);
         backup =
                 new ContinuousBackup(
-                        TargetLocation.ofDirectory(home.resolve("backup")),
+                        BackupTargetLocation.ofDirectory(home.resolve("backup")),
                         options,
                         clock,
                         _ -> {});
@@ -65,7 +65,7 @@ final class YearBackup {
                         Credentials.of(/* user= */ null, Map.of()),
                         /* tls= */ null);
         Meter.onOtherThread(() -> {
-            try (RemoteStore source = new RemoteStore(server)) {
+            try (RemoteBackupSource source = new RemoteBackupSource(server)) {
                 var _ = backup.advance(source.cut().store(), source.history(), source, STRICT);
                 assertThat(backup.maintain(Runnable::run, STRICT)).isTrue();
             }

@@ -2,18 +2,18 @@ package io.sierra.server.year;
 
 import static io.sierra.server.testing.RealCluster.await;
 
-import io.sierra.cluster.ClusterOptions;
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
-import io.sierra.cluster.internal.CloneOptions;
+import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.server.SierraServer;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.config.internal.SettingValues;
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.config.ConfigGetValues;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
 import io.sierra.testing.TestPorts;
@@ -92,6 +92,7 @@ final class YearCluster implements AutoCloseable {
                         /* keys= */ null,
                         /* moveBytesPerSecond= */ 0,
                         "",
+                        /* tlsAddress= */ "",
                         "test",
                         Duration.ofSeconds(10));
         LocalNode node =
@@ -107,10 +108,10 @@ final class YearCluster implements AutoCloseable {
                 SierraServer.start(
                         node,
                         new TestServer.Settings().toOptions(),
-                        AccessOptions.OPEN,
+                        AccessControlOptions.OPEN,
                         /* tls= */ null,
                         RetentionOptions.DEFAULT,
-                        SettingValues.NONE,
+                        ConfigGetValues.NONE,
                         clock));
     }
 

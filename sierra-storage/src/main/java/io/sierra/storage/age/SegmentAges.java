@@ -1,16 +1,16 @@
 package io.sierra.storage.age;
 
-import io.sierra.protocol.id.Partitioning;
-import io.sierra.storage.EventStore;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.meta.ClockStateFile;
 import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>segments before a year without new segments, since the clock may have been corrected then.
  * </ul>
  *
- * <p>Segments created after a clock jump age from its confirmation, see {@link ClockWatch}.
+ * <p>Segments created after a clock jump age from its confirmation, see {@link ClockJumpDetector}.
  */
 public final class SegmentAges {
     private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
@@ -42,9 +42,9 @@ public final class SegmentAges {
     /** Age at which even an empty segment is rolled, to avoid a year-long gap when idle. */
     private static final long MAX_EMPTY_MILLIS = 100 * DAY_MILLIS;
 
-    private final EventStore store;
+    private final StoreEngine store;
     private final Device device;
-    private final ClockWatch watch;
+    private final ClockJumpDetector watch;
 
     /** Caches the creation times from segment headers, which may be in cold storage. */
     private final Map<SegmentId, Long> headerMillis = new ConcurrentHashMap<>();
@@ -76,19 +76,19 @@ public final class SegmentAges {
             List<ClockStateFile.UntrustedRange> untrusted,
             int segments,
             @Nullable SegmentStart newest) {
-        boolean isValid(ClockStateFile notes, int segmentCount) {
-            return untrusted.equals(notes.untrusted())
+        boolean isValid(ClockStateFile state, int segmentCount) {
+            return untrusted.equals(state.untrusted())
                     && segments <= segmentCount
-                    && (newest == null || newest.millis <= notes.checkedMillis());
+                    && (newest == null || newest.millis <= state.checkedMillis());
         }
     }
 
     /** Creates an instance without any I/O, given the store's own device and clock. */
-    public SegmentAges(EventStore store, Device device, InstantSource clock) {
+    public SegmentAges(StoreEngine store, Device device, InstantSource clock) {
         this.store = store;
         this.device = device;
         this.watch =
-                new ClockWatch(
+                new ClockJumpDetector(
                         device,
                         clock,
                         () -> store.buckets().stream().map(SegmentAges::segmentsOf).toList());
@@ -100,7 +100,7 @@ public final class SegmentAges {
                 : bucket.recoveredSegments();
     }
 
-    public ClockWatch watch() {
+    public ClockJumpDetector watch() {
         return watch;
     }
 
@@ -126,14 +126,11 @@ public final class SegmentAges {
     }
 
     private boolean hasEvents(BucketStore bucket, SegmentId last) throws IOException {
-        List<Checkpoint.Position> positions = checkpointOf(last);
+        List<SegmentCheckpoint.Position> positions = checkpointOf(last);
         if (positions == null) {
             return false;
         }
-        Partitioning partitioning = store.partitioning();
-        for (int id = bucket.bucketId();
-                id < partitioning.partitionCount();
-                id += partitioning.bucketCount()) {
+        for (int id : store.partitioning().partitionsOf(bucket.bucketId())) {
             if (bucket.watermark(id).end() > endIn(positions, id)) {
                 return true;
             }
@@ -143,20 +140,20 @@ public final class SegmentAges {
 
     /** Returns the sequence below which events have this age; 0 if the clock is untrusted. */
     public long agedEnd(int partitionId, Duration age) throws IOException {
-        ClockStateFile notes = watch.check();
-        if (notes.jumpMillis() != 0 || store.failureOf(partitionId) != null) {
+        ClockStateFile state = watch.check();
+        if (state.jumpMillis() != 0 || store.failureOf(partitionId) != null) {
             return 0;
         }
-        long now = notes.checkedMillis();
+        long now = state.checkedMillis();
         long later = now;
-        for (SegmentStart start = newestStart(store.partitioning().bucketOf(partitionId), notes);
+        for (SegmentStart start = newestStart(store.partitioning().bucketOf(partitionId), state);
                 start != null;
                 start = start.previous) {
             if (later - start.millis > MAX_GAP_MILLIS) {
                 break;
             }
             later = start.millis;
-            List<Checkpoint.Position> positions =
+            List<SegmentCheckpoint.Position> positions =
                     now - start.millis >= age.toMillis() ? checkpointOf(start.segment) : null;
             if (positions != null) {
                 return forgetIfReplaced(start) ? 0 : endIn(positions, partitionId);
@@ -166,27 +163,27 @@ public final class SegmentAges {
     }
 
     /** Returns the newest of the segments whose creation times ascend and are not in the future. */
-    private @Nullable SegmentStart newestStart(int bucketId, ClockStateFile notes)
+    private @Nullable SegmentStart newestStart(int bucketId, ClockStateFile state)
             throws IOException {
         BucketStore bucket = store.bucket(bucketId);
         int segments = bucket.status().segments();
         History known = histories.get(bucketId);
-        if (known == null || !known.isValid(notes, segments)) {
-            known = new History(notes.untrusted(), /* segments= */ 0, /* newest= */ null);
+        if (known == null || !known.isValid(state, segments)) {
+            known = new History(state.untrusted(), /* segments= */ 0, /* newest= */ null);
         }
         SegmentStart newest = known.newest;
         for (int number = known.segments; number < segments; number++) {
             SegmentId segment = bucket.archive().segment(number);
             Long header = headerMillis(segment);
-            long millis = header == null ? Long.MAX_VALUE : notes.beginOf(bucketId, number, header);
-            if (header == null || millis > notes.checkedMillis()) {
+            long millis = header == null ? Long.MAX_VALUE : state.beginOf(bucketId, number, header);
+            if (header == null || millis > state.checkedMillis()) {
                 continue; // may count later, so the history ends here
             }
             if (newest == null || millis >= newest.millis) {
                 newest = new SegmentStart(segment, header, millis, newest);
             }
             if (known.segments == number) {
-                known = new History(notes.untrusted(), number + 1, newest);
+                known = new History(state.untrusted(), number + 1, newest);
             }
         }
         histories.put(bucketId, known);
@@ -230,17 +227,18 @@ public final class SegmentAges {
     }
 
     /** Returns the positions in a segment's checkpoint, or null if the checkpoint is corrupt. */
-    private @Nullable List<Checkpoint.Position> checkpointOf(SegmentId segment) throws IOException {
-        try (FrameSearch search =
-                new FrameSearch(segment, device.openForReading(segment.dataFile()))) {
+    private @Nullable List<SegmentCheckpoint.Position> checkpointOf(SegmentId segment)
+            throws IOException {
+        try (ValidFrameFinder search =
+                new ValidFrameFinder(segment, device.openForReading(segment.dataFile()))) {
             return search.checkpoint();
         }
     }
 
-    private static long endIn(List<Checkpoint.Position> positions, int partitionId) {
+    private static long endIn(List<SegmentCheckpoint.Position> positions, int partitionId) {
         return positions.stream()
                 .filter(position -> position.partitionId() == partitionId)
-                .mapToLong(Checkpoint.Position::watermark)
+                .mapToLong(SegmentCheckpoint.Position::watermark)
                 .findFirst()
                 .orElse(0);
     }

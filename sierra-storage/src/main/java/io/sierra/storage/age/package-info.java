@@ -1,4 +1,8 @@
-/** Event age for time-based retention, safe against clock jumps. Start with {@link SegmentAges}. */
+/**
+ * Determines the age of events for time-based retention, in such a way that a wrong system clock
+ * does not expire events early. Start with {@link SegmentAges}, which derives ages from the
+ * creation times of segments. {@link ClockJumpDetector} detects jumps of the clock.
+ */
 @NullMarked
 package io.sierra.storage.age;
 

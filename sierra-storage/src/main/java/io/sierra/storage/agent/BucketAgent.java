@@ -3,13 +3,11 @@ package io.sierra.storage.agent;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -69,8 +67,8 @@ public final class BucketAgent implements Runnable {
     private final TimeSlice unlimited = TimeSlice.unlimited();
     private final TimeSlice realTime = new TimeSlice(System::nanoTime);
 
-    private final AnsweredSinks sinks = new AnsweredSinks();
-    private final ArchiveWaitQueue archiveWaits;
+    private final AppendResultDispatcher sinks = new AppendResultDispatcher();
+    private final ArchiveBlockedAppendQueue archiveWaits;
 
     /** Keeps the JIT from eliminating the allocation in {@link #hasSpareMemory}. */
     @SuppressWarnings("unused")
@@ -111,7 +109,7 @@ public final class BucketAgent implements Runnable {
         this.batches = buckets.stream().map(BucketWriteBatch::new).toList();
         this.batchesById = new @Nullable BucketWriteBatch[partitioning.bucketCount()];
         batches.forEach(batch -> batchesById[batch.bucket().bucketId()] = batch);
-        this.archiveWaits = new ArchiveWaitQueue(partitioning);
+        this.archiveWaits = new ArchiveBlockedAppendQueue(partitioning);
         this.options = options;
         this.clock = clock;
         this.onBatch = onBatch;
@@ -313,7 +311,7 @@ public final class BucketAgent implements Runnable {
     }
 
     private BucketStore.Leader leader() {
-        return new BucketStore.Leader(EventStore.ALONE_TERM, nowMillis, /* refusesNew= */ null);
+        return new BucketStore.Leader(BucketStore.ALONE_TERM, nowMillis, /* refusesNew= */ null);
     }
 
     /** Retries the appends that wait for cold storage. Returns how many joined a batch. */

@@ -7,7 +7,10 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 
-/** One bucket's share of a batch: a linked list of requests with their staged results. */
+/**
+ * The appends to one bucket within a group commit. Holds each request and its result until the
+ * batch is committed and the results can be delivered.
+ */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class BucketWriteBatch {
     private final Bucket bucket;
@@ -53,11 +56,11 @@ final class BucketWriteBatch {
     }
 
     /**
-     * Delivers the results of all requests except those in {@link ArchiveWaitQueue}. Rejections
-     * wait until now because they may depend on an append of the batch. After an exception, the
-     * remaining requests stay in the batch for the next call.
+     * Delivers the results of all requests except those in {@link ArchiveBlockedAppendQueue}.
+     * Rejections wait until now because they may depend on an append of the batch. After an
+     * exception, the remaining requests stay in the batch for the next call.
      */
-    void answer(AnsweredSinks sinks) {
+    void answer(AppendResultDispatcher sinks) {
         for (AppendRequest request = first; request != null; request = first) {
             AppendResult result = answerTo(request);
             first = request.next;

@@ -1,9 +1,8 @@
 package io.sierra.storage.agent;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
 import java.lang.invoke.VarHandle;
 import java.util.List;
 import java.util.Objects;
@@ -97,7 +96,6 @@ public final class Mailbox {
     }
 
     /** Like {@link #drain(Consumer, int)}, but also stops when the slice is used up. */
-    @Internal
     public int drain(Consumer<AppendRequest> consumer, int limit, TimeSlice slice) {
         int count = 0;
         try {
@@ -116,7 +114,6 @@ public final class Mailbox {
      *
      * @return false if no request is queued
      */
-    @Internal
     public boolean peek(List<AppendRequest> group, int limit) {
         group.clear();
         for (AppendRequest request = oldest();
@@ -179,7 +176,6 @@ public final class Mailbox {
     }
 
     /** Runs the next task, unless there is none or the slice is used up. Owner only. */
-    @Internal
     public boolean runTask(TimeSlice slice) {
         return !tasks.isEmpty() && slice.allowsNext() && runTasks(1) > 0;
     }

@@ -2,7 +2,10 @@ package io.sierra.storage.agent;
 
 import org.jspecify.annotations.Nullable;
 
-/** A node of an intrusive list. A request is in one list at a time, so queuing never allocates. */
+/**
+ * The base class that lets an append request be linked into a writer thread's queue ({@link
+ * Mailbox}). A request is in one list at a time, so queuing never allocates.
+ */
 abstract sealed class MailboxEntry permits AppendRequest, Mailbox.ClosedMarker {
     /** The next older request in a {@link Mailbox}'s stack, or the next newer one once unlinked. */
     @Nullable AppendRequest next;

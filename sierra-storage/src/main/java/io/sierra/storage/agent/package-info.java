@@ -1,4 +1,8 @@
-/** The bucket threads and their mailboxes. Start with {@link BucketAgent}, the group commit. */
+/**
+ * The writer threads of a single-node or embedded store. Callers put appends in a thread's {@link
+ * Mailbox}, and the thread writes them in batches with one sync per batch (group commit). Start
+ * with {@link BucketAgent}, the loop of such a thread.
+ */
 @NullMarked
 package io.sierra.storage.agent;
 

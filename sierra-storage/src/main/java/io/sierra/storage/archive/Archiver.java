@@ -1,22 +1,21 @@
 package io.sierra.storage.archive;
 
-import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.internal.FractionalTime;
-import io.sierra.storage.EventStore;
-import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.protocol.event.SubMillisecondTimestamp;
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketArchive;
+import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
-import io.sierra.storage.bucket.internal.ColdStorageRoot;
-import io.sierra.storage.bucket.internal.StallDetector;
-import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
+import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.bucket.ColdStorageStallDetector;
+import io.sierra.storage.concurrent.PeriodicTask;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.internal.PeriodicTask;
+import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.SegmentTimes;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.read.SegmentTimeRanges;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
@@ -40,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Moves a store's old segments to cold storage, oldest first. Runs on a dedicated thread, because
- * cold storage may hang. {@link BucketArchive} implements the steps of a move.
+ * cold storage may hang. {@link BucketArchiver} implements the steps of a move.
  *
  * <p>The clock decides only when a segment moves, so a wrong clock loses nothing. Segments stay
  * local if they:
@@ -61,19 +60,19 @@ public final class Archiver implements AutoCloseable {
     /** Limits how often bulk writers can start a pass, because each pass accesses cold storage. */
     private static final Duration MIN_PASS_INTERVAL = Duration.ofMillis(100);
 
-    private final EventStore store;
+    private final StoreEngine store;
     private final Device device;
     private final ArchiveOptions options;
     private final InstantSource clock;
-    private final ArchiveTiming timing;
+    private final ArchiveGracePeriod timing;
 
     /** Detects hangs in the archiver's own cold storage calls. */
-    private final StallDetector stalls;
+    private final ColdStorageStallDetector stalls;
 
     private final PeriodicTask task =
             new PeriodicTask("sierra-archive", PASS_INTERVAL, this::runStep);
 
-    private final ArchiveReclaimer reclaimer;
+    private final ArchiveSpaceReclaimer reclaimer;
 
     /** Caches segment ends, which are read from the next segment, possibly in cold storage. */
     private final Map<SegmentId, SegmentEnd> ends = new HashMap<>();
@@ -86,7 +85,10 @@ public final class Archiver implements AutoCloseable {
 
     private boolean wasUnavailable;
 
-    /** The result of {@link RestoreDrillGuard#objection}; null until the first segment is due. */
+    /**
+     * The result of {@link RestoreDrillArchiveGuard#objection}; null until the first segment is
+     * due.
+     */
     private @Nullable String objection;
 
     /** True if the last pass left due segments for the next pass. */
@@ -113,42 +115,28 @@ public final class Archiver implements AutoCloseable {
     }
 
     /**
-     * Creates an archiver with a grace period of one minute, idle until {@link #start} or {@link
-     * #moveWhatIsDue}.
+     * Creates an archiver that is idle until {@link #start} or {@link #moveWhatIsDue}.
      *
      * @param device the store's device
+     * @param timing how long a local file is kept after its copy has been verified
      */
-    public Archiver(EventStore store, Device device, ArchiveOptions options, InstantSource clock) {
-        this(store, device, options, clock, ArchiveTiming.DEFAULT);
-    }
-
-    /** Creates an archiver that keeps a local file for {@code grace} after verifying its copy. */
     public Archiver(
-            EventStore store,
+            StoreEngine store,
             Device device,
             ArchiveOptions options,
             InstantSource clock,
-            Duration grace) {
-        this(store, device, options, clock, new ArchiveTiming(grace, System::nanoTime));
-    }
-
-    public Archiver(
-            EventStore store,
-            Device device,
-            ArchiveOptions options,
-            InstantSource clock,
-            ArchiveTiming timing) {
+            ArchiveGracePeriod timing) {
         this.store = store;
         this.device = device;
         this.options = options;
         this.clock = clock;
         this.timing = timing;
-        this.stalls = new StallDetector(timing.nanoTime());
+        this.stalls = new ColdStorageStallDetector(timing.nanoTime());
         this.status =
                 new ArchiveStatus(
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
         this.reclaimer =
-                new ArchiveReclaimer(
+                new ArchiveSpaceReclaimer(
                         store.bulkWrites(), this::openBuckets, this::isStalled, task::wake);
         if (options.directory() != null) {
             store.bulkWrites().add(reclaimer);
@@ -165,7 +153,7 @@ public final class Archiver implements AutoCloseable {
         return isStalled()
                 ? status.with(
                         "cold storage has not responded for at least %d seconds: check its mount"
-                                .formatted(StallDetector.TIMEOUT.toSeconds()))
+                                .formatted(ColdStorageStallDetector.TIMEOUT.toSeconds()))
                 : status;
     }
 
@@ -208,7 +196,7 @@ public final class Archiver implements AutoCloseable {
                 return;
             }
             problem =
-                    e.getClass() == IOException.class || e instanceof UnreachableException
+                    e.getClass() == IOException.class || e instanceof StorageUnavailableException
                             ? String.valueOf(e.getMessage())
                             : e.toString();
         }
@@ -256,6 +244,7 @@ public final class Archiver implements AutoCloseable {
         // Check last, so that a store that fails these checks still frees its disk space.
         for (BucketStore bucket : buckets) {
             watch(bucket.archive()::requireOwner);
+            watch(bucket.archive()::restrictAccess);
         }
         probeNext(buckets);
     }
@@ -287,8 +276,8 @@ public final class Archiver implements AutoCloseable {
     /** Runs before the moves, which may fail for a long time. Later checks report any failure. */
     private void bindOwner(List<BucketStore> buckets) {
         try {
-            UnstartedOwnerMark.onStart(device);
-            if (!UnstartedOwnerMark.mayClaim(device)) {
+            ArchiveOwnershipTransferMarker.onStart(device);
+            if (!ArchiveOwnershipTransferMarker.mayClaim(device)) {
                 return;
             }
             for (BucketStore bucket : buckets) {
@@ -427,8 +416,9 @@ public final class Archiver implements AutoCloseable {
             throws IOException {
         Set<Integer> withUsers =
                 bucket.segmentsOf(
-                        OwnStreams.USERS,
-                        store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
+                        SystemStreams.USERS,
+                        store.partitioning()
+                                .partitionOf(SystemStreams.USERS.defaultPartitionKey()));
         long tombstoneMillis = bucket.oldestTombstoneMillis();
         boolean hasExcluded = false;
         int finished = bucket.finishedSegments();
@@ -466,8 +456,8 @@ public final class Archiver implements AutoCloseable {
                 .times()
                 .of(segmentNumber)
                 .filter(times -> times.firstNanos() <= times.lastNanos())
-                .map(SegmentTimes.Range::lastNanos)
-                .filter(FractionalTime::isAssigned)
+                .map(SegmentTimeRanges.Range::lastNanos)
+                .filter(SubMillisecondTimestamp::isAssigned)
                 .map(TimeUnit.NANOSECONDS::toMillis)
                 .filter(millis -> millis < end.createdMillis)
                 .orElse(end.millis);
@@ -536,14 +526,14 @@ public final class Archiver implements AutoCloseable {
 
     private void requireNoDrill() throws IOException {
         // Not cached, because another member can set or clear this mark.
-        if (RestoreDrillGuard.isMarkedForCluster(device)) {
-            throw new IOException(RestoreDrillGuard.objectionOfMark(device));
+        if (RestoreDrillArchiveGuard.isMarkedForCluster(device)) {
+            throw new IOException(RestoreDrillArchiveGuard.objectionOfMark(device));
         }
         if (objection == null) {
             objection =
                     status.archivedSegments() > 0
                             ? ""
-                            : RestoreDrillGuard.objection(
+                            : RestoreDrillArchiveGuard.objection(
                                     device, store.meta().storeId(), openArchive());
         }
         if (!objection.isEmpty()) {

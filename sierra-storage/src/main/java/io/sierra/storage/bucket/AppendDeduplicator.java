@@ -1,16 +1,16 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
-import io.sierra.storage.read.ReadHint;
+import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class AppendDeduplicator {
     private final BucketReader reader;
-    private final AppendPrefetcher prefetch;
+    private final AppendValidationPrefetcher prefetch;
 
     /**
      * The uncommitted events of each partition that has any, in log order, which is also the commit
@@ -45,7 +45,7 @@ final class AppendDeduplicator {
     private record UncommittedEvent(
             StagedTransaction transaction, long firstSequence, int eventIndex) {}
 
-    AppendDeduplicator(BucketReader reader, AppendPrefetcher prefetch) {
+    AppendDeduplicator(BucketReader reader, AppendValidationPrefetcher prefetch) {
         this.prefetch = prefetch;
         this.reader = reader;
     }
@@ -117,13 +117,13 @@ final class AppendDeduplicator {
         if (pending != null) {
             return answerFromUncommitted(transaction, pending);
         }
-        ReadHint hint = prefetch.hintOfEvent(id, transaction.events(), index);
+        PrefetchedLookup hint = prefetch.hintOfEvent(id, transaction.events(), index);
         if (hint.saysNothingIsThere()) {
             return null;
         }
         int partitionId = transaction.partitionId();
         BucketReader.Wanted wanted = (partition, _) -> partition == partitionId;
-        return MappedPages.read(() -> {
+        return MappedPageGuard.read(() -> {
             try (FrameCursor cursor = reader.cursorOfWriter()) {
                 boolean found = reader.find(id, hint, wanted, cursor);
                 return found ? answerFromLog(transaction, cursor) : null;

@@ -5,22 +5,20 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
 import io.sierra.storage.bucket.BucketStore.Leader;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
-import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
-import io.sierra.storage.segment.Salts;
+import io.sierra.storage.segment.SaltGenerator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -32,14 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns appends into frames of the current batch: detects retries, checks expected versions,
- * assigns versions, sequences and times, and encodes the events. Each append is validated against
- * the whole log, including its uncommitted entries.
+ * Prepares appends for the next batched write: detects retries, checks expected versions, assigns
+ * versions, sequences and times, and encodes each transaction as a frame. Each append is validated
+ * against the whole log, including its uncommitted entries.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class AppendStager {
-    /** Logs under the name of the public class, which users may have configured. */
-    private static final Logger LOG = LoggerFactory.getLogger(BucketStore.class);
+    private static final Logger LOG = LoggerFactory.getLogger(AppendStager.class);
 
     private final int bucketId;
     private final Partitioning partitioning;
@@ -51,12 +48,11 @@ final class AppendStager {
 
     private final PendingTombstones pendingTombstones;
     private final RandomGenerator random;
-    private final Quorum quorum;
+    private final CommitRule quorum;
     private final BackPressureCounts backPressure;
-    private final FeatureGate features;
-    private final Salts salts;
-    private final EventClock clock;
-    private final AppendPrefetcher prefetch;
+    private final SaltGenerator salts;
+    private final EventTimestampClock clock;
+    private final AppendValidationPrefetcher prefetch;
     private final StreamHeadCache heads;
     private final AppendDeduplicator deduplicator;
     private final AppendValidator validator;
@@ -80,16 +76,19 @@ final class AppendStager {
         this.random = context.random();
         this.quorum = context.quorum();
         this.backPressure = backPressure;
-        this.features = context.files().features();
-        this.salts = new Salts(context.files().secrets());
-        this.clock = EventClock.of(context.files().clock());
-        this.prefetch = new AppendPrefetcher(reader);
+        this.salts = new SaltGenerator(context.files().secrets());
+        this.clock = EventTimestampClock.of(context.files().clock());
+        this.prefetch = new AppendValidationPrefetcher(reader);
         this.heads =
                 new StreamHeadCache(reader, prefetch, logs::committedEnd, context.cacheBytes());
         this.deduplicator = new AppendDeduplicator(reader, prefetch);
         this.validator =
                 new AppendValidator(
-                        bucketId, heads, features, random, writer.maxTransactionBytes(quorum));
+                        bucketId,
+                        heads,
+                        context.files().features(),
+                        random,
+                        writer.maxTransactionBytes(quorum));
     }
 
     StreamHeadCache heads() {
@@ -153,13 +152,13 @@ final class AppendStager {
             }
             if (rejection == null
                     && !(leader.refusesNew() instanceof Failure.DiskFull
-                            && DiskReserve.isForDeletion(append.partitionKey()))) {
+                            && ReservedSpaceWriteKind.isForDeletion(append.partitionKey()))) {
                 rejection = leader.refusesNew();
             }
             return rejection == null
                     ? append(transaction, log, Math.max(leader.term(), log.lastTerm()))
                     : new AppendResult.Refused(rejection);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             // Not logged, because the message would repeat for each append.
             return new AppendResult.Refused(new Failure.ReadFailed(String.valueOf(e.getMessage())));
         } catch (ArchiveFrameFetcher.FetchPendingException _) {
@@ -184,12 +183,12 @@ final class AppendStager {
         int length = (int) transaction.frameLengthBytes();
         try {
             Failure noSpace =
-                    quorum == Quorum.ALONE
+                    quorum == CommitRule.ALONE
                             ? writer.ensureSpace(length)
                             : writer.ensureSpaceForAppend(log, length);
             if (noSpace instanceof Failure.DiskFull
-                    && DiskReserve.isForDeletion(transaction.partitionKey())) {
-                noSpace = writer.ensureSpaceInReserve(length, DiskReserve.DELETION);
+                    && ReservedSpaceWriteKind.isForDeletion(transaction.partitionKey())) {
+                noSpace = writer.ensureSpaceInReserve(length, ReservedSpaceWriteKind.DELETION);
             }
             if (noSpace != null) {
                 if (noSpace instanceof Failure.MailboxFull) {
@@ -211,9 +210,9 @@ final class AppendStager {
                             transaction.ids,
                             transaction.streamVersions,
                             transaction.timestampsNanos);
-            Erasure tombstone = transaction.erasure(stamp.segment().segmentNumber());
+            Tombstone tombstone = transaction.erasure(stamp.segment().segmentNumber());
             log.append(
-                    UnconfirmedEntry.of(
+                    UncommittedEntry.of(
                             entry.logIndex(),
                             term,
                             firstSequence,
@@ -255,11 +254,7 @@ final class AppendStager {
             backPressure.increment(Cause.TOMBSTONES);
             return new Failure.MailboxFull(bucketId);
         }
-        try {
-            return features.allow(feature, /* isNew= */ true);
-        } catch (IOException e) {
-            return new Failure.AllocationFailed(bucketId, String.valueOf(e.getMessage()));
-        }
+        return validator.enable(feature);
     }
 
     private LogEntry entryOf(StagedTransaction transaction, PartitionLog log, long term) {

@@ -1,20 +1,20 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.event.StreamCheck;
-import io.sierra.protocol.event.internal.ReasonRecord;
+import io.sierra.protocol.event.SubMillisecondTimestamp;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.FractionalTime;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.Features;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.meta.FormatFeatures;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,14 +34,14 @@ final class AppendValidator {
     private final int bucketId;
     private final StreamHeadCache heads;
     private final XaddValidator xadd;
-    private final FeatureGate features;
+    private final FormatFeatureGate features;
     private final RandomGenerator random;
     private final long maxTransactionBytes;
 
     AppendValidator(
             int bucketId,
             StreamHeadCache heads,
-            FeatureGate features,
+            FormatFeatureGate features,
             RandomGenerator random,
             long maxTransactionBytes) {
         this.bucketId = bucketId;
@@ -78,7 +78,9 @@ final class AppendValidator {
             }
             failure = validateEvent(partitionId, event, key, head);
             if (failure == null && head != null && !head.partitionKey().equals(key)) {
-                failure = enableTakeovers();
+                // Older releases must refuse to open the store: they stop reading a system stream
+                // at a client's event, and would miss later tombstones and users.
+                failure = enable(FormatFeatures.TAKEOVERS);
             }
             if (failure != null) {
                 return failure;
@@ -98,7 +100,7 @@ final class AppendValidator {
             // A time that was raised to that of the stream's last event may stem from a client.
             boolean isAssigned = requested == NewEvent.NOW && millis == nowMillis;
             transaction.timestampsNanos[i] =
-                    isAssigned ? assignedNanos : FractionalTime.toNanos(millis);
+                    isAssigned ? assignedNanos : SubMillisecondTimestamp.toNanos(millis);
             if (transaction.hasInternalDependencies()) {
                 long storedMillis = transaction.timestampsNanos[i] / BucketStore.NANOS_PER_MILLI;
                 previous = new StreamHead(transaction.streamVersions[i], key, 0, storedMillis);
@@ -117,13 +119,11 @@ final class AppendValidator {
                 : null;
     }
 
-    /**
-     * Enables the takeover feature, so that older releases refuse to open the store. They stop
-     * reading a system stream at a client's event, and would miss later tombstones and users.
-     */
-    private @Nullable Failure enableTakeovers() {
+    /** Enables a format feature that a new append needs, or returns why it cannot be enabled. */
+    @Nullable Failure enable(String feature) {
         try {
-            return features.allow(Features.TAKEOVERS, /* isNew= */ true);
+            features.enable(feature);
+            return null;
         } catch (IOException e) {
             return new Failure.AllocationFailed(bucketId, String.valueOf(e.getMessage()));
         }
@@ -146,9 +146,9 @@ final class AppendValidator {
             // A tombstone, a reason and EAPPEND with AFTER may check a stream with any key.
             boolean allowsAnyKey =
                     transaction.isTombstone()
-                            || ReasonRecord.isKey(key)
+                            || RejectionReasonRecord.isKey(key)
                             || (event < transaction.size()
-                                    && FractionalTime.is(
+                                    && SubMillisecondTimestamp.is(
                                             transaction.events().get(event).timestampMillis()));
             PartitionKey streamKey = head != null && allowsAnyKey ? head.partitionKey() : key;
             failure =
@@ -172,7 +172,7 @@ final class AppendValidator {
         }
         if (XaddValidator.requestedMillis(event) < NewEvent.NOW
                 || (event.timestampMillis() > MAX_TIMESTAMP_MILLIS
-                        && !FractionalTime.is(event.timestampMillis()))) {
+                        && !SubMillisecondTimestamp.is(event.timestampMillis()))) {
             return new Failure.InvalidArgument(
                     "timestamp must be 0 to %d milliseconds, but is %d"
                             .formatted(MAX_TIMESTAMP_MILLIS, event.timestampMillis()));
@@ -209,11 +209,11 @@ final class AppendValidator {
                     expected instanceof ExpectedVersion.Empty
                             || expected instanceof ExpectedVersion.Exists;
             if (!testsExistence
-                    || !features.has(Features.EXPIRED)
+                    || !features.has(FormatFeatures.EXPIRED)
                     || !heads.hasExpired(partitionId, stream, head)) {
                 current = new CurrentVersion(head.streamVersion());
             }
-        } else if (head != null && !OwnStreams.isOwnKey(stream, key)) {
+        } else if (head != null && !SystemStreams.isOwnKey(stream, key)) {
             // Only the server's key may take over a system stream that a client has written to.
             return new Failure.PartitionKeyConflict(head.partitionKey(), key);
         }

@@ -3,9 +3,9 @@ package io.sierra.storage.bucket;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.read.ArchivedFrames;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.read.ArchivedFrameAvailability;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
 import java.io.IOException;
@@ -22,13 +22,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches frames from cold storage on background threads, so that the bucket thread never blocks.
- * An append needs such a frame if it reuses the id of an archived event, or if its stream's head is
- * archived. If the frame does not arrive quickly, the append is held back ({@link
- * BucketStore#WAITS_FOR_ARCHIVE}), and a later attempt finds the frame in memory.
+ * Fetches frames (stored transactions) from cold storage on background threads, so that the
+ * bucket's writer thread never blocks. Validating an append needs such a frame if the append reuses
+ * the id of an archived event, or if its stream's latest event is archived. If the frame does not
+ * arrive quickly, the append is held back ({@link BucketStore#WAITS_FOR_ARCHIVE}), and a later
+ * attempt finds the frame in memory.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class ArchiveFrameFetcher implements ArchivedFrames {
+final class ArchiveFrameFetcher implements ArchivedFrameAvailability {
     /** How long the bucket thread waits for a frame: enough for a disk, but not a network. */
     private static final long WAIT_MILLIS = 5;
 
@@ -47,7 +48,7 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
     private static final int THREADS = 4;
     private static final long IDLE_SECONDS = 10;
 
-    private final BucketArchive archive;
+    private final BucketArchiver archive;
     private final BucketReader reader;
     private final ThreadPoolExecutor threads =
             new ThreadPoolExecutor(
@@ -82,7 +83,7 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
         }
     }
 
-    ArchiveFrameFetcher(BucketArchive archive, BucketReader reader) {
+    ArchiveFrameFetcher(BucketArchiver archive, BucketReader reader) {
         this.archive = archive;
         this.reader = reader;
         threads.allowCoreThreadTimeOut(true);
@@ -135,7 +136,7 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
     private IOException pendingOrTimedOut() {
         return System.nanoTime() - lastProgressNanos < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)
                 ? new FetchPendingException()
-                : new UnreachableException(
+                : new StorageUnavailableException(
                         "cold storage has not responded for %d seconds; nothing was written"
                                 .formatted(TIMEOUT_SECONDS));
     }
@@ -154,7 +155,7 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
         CompletableFuture<Outcome> read =
                 submit(() -> {
                     try (FrameCursor cursor = reader.cursor()) {
-                        MappedPages.read(() ->
+                        MappedPageGuard.read(() ->
                                 cursor.moveToUnlessGone(location)
                                         != null); // the checksum faults in every page
                         return new Outcome(System.nanoTime(), /* failure= */ null);

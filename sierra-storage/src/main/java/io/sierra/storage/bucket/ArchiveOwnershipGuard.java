@@ -1,7 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
-import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -18,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Records which data directory owns a directory in cold storage. Only the owner deletes files
  * there, because a copied data directory has the same links as the original, which still needs
  * their targets. A copy cannot be told from a moved store, so after a move the operator deletes the
- * owner file. Only a directory with an {@link UnstartedOwnerMark} follows its owner automatically.
+ * owner file. Only a directory with an {@link ArchiveOwnershipTransferMarker} follows its owner
+ * automatically.
  */
 final class ArchiveOwnershipGuard {
     private ArchiveOwnershipGuard() {}
@@ -61,8 +60,8 @@ final class ArchiveOwnershipGuard {
 
     private static boolean hasMovedBeforeStart(Device store, Device directory, String owner)
             throws IOException {
-        return UnstartedOwnerMark.isIn(directory)
-                && UnstartedOwnerMark.mayClaim(store)
+        return ArchiveOwnershipTransferMarker.isIn(directory)
+                && ArchiveOwnershipTransferMarker.mayClaim(store)
                 && !isInPlace(store, owner);
     }
 

@@ -2,14 +2,14 @@ package io.sierra.storage.bucket;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.sierra.storage.erase.DamagedPart;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.RetainedCorruptRange;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,8 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tombstones of a batch that corruption blocks. Corrupt bytes are copied unchanged, and
- * may still reveal the events that they held. Other tombstones proceed. Not thread-safe.
+ * Finds the tombstones that compaction cannot complete, because the events to delete may lie in
+ * corrupt parts of a segment. Compaction copies corrupt bytes unchanged, so they may still reveal
+ * those events. Other tombstones proceed. Not thread-safe.
  */
 final class BlockedTombstoneFinder {
     /** Largest corrupt range to search for stream ids. A larger range may hold any stream. */
@@ -34,12 +35,12 @@ final class BlockedTombstoneFinder {
 
     private final BucketFiles files;
     private final BucketIndex index;
-    private final List<Erasure> batch;
+    private final List<Tombstone> batch;
     private final String remedy;
-    private final Map<Erasure, String> reasons = new HashMap<>();
+    private final Map<Tombstone, String> reasons = new HashMap<>();
 
     BlockedTombstoneFinder(
-            BucketFiles files, BucketIndex index, List<Erasure> batch, boolean isReplicated) {
+            BucketFiles files, BucketIndex index, List<Tombstone> batch, boolean isReplicated) {
         this.files = files;
         this.index = index;
         this.batch = batch;
@@ -47,16 +48,16 @@ final class BlockedTombstoneFinder {
     }
 
     /** Returns why the tombstone is blocked and how to fix that, or null if it is not blocked. */
-    @Nullable String reasonOf(Erasure erasure) {
+    @Nullable String reasonOf(Tombstone erasure) {
         return reasons.get(erasure);
     }
 
     /** Blocks a tombstone because corruption has removed one of its events from the indexes. */
-    void onMissing(Erasure erasure, long version, String problem) {
+    void onMissing(Tombstone erasure, long version, String problem) {
         block(erasure, "version " + version, problem);
     }
 
-    private void block(Erasure erasure, String what, String problem) {
+    private void block(Tombstone erasure, String what, String problem) {
         String streams =
                 erasure.expiry() instanceof Expiry.Prefix prefix
                         ? prefix.prefix() + "*"
@@ -68,16 +69,16 @@ final class BlockedTombstoneFinder {
     }
 
     /** Blocks the tombstones that cover an event in the corrupt parts of a segment. */
-    void onDamage(SegmentId segment, List<DamagedPart> damage) throws IOException {
-        for (Erasure erasure : batch) {
+    void onDamage(SegmentId segment, List<RetainedCorruptRange> damage) throws IOException {
+        for (Tombstone erasure : batch) {
             if (erasure.expiry() instanceof Expiry.Prefix) {
                 damage.stream()
                         .filter(part ->
-                                part.partitionId() == DamagedPart.UNKNOWN
+                                part.partitionId() == RetainedCorruptRange.UNKNOWN
                                         || part.partitionId() == erasure.partitionId())
                         .forEach(part -> block(erasure, "a possible event", part.problem()));
             }
-            for (Erasure ofStream : erasure.byStream()) {
+            for (Tombstone ofStream : erasure.byStream()) {
                 if (!reasons.containsKey(erasure)) {
                     findEventIn(segment.segmentNumber(), damage, ofStream, erasure);
                 }
@@ -86,7 +87,10 @@ final class BlockedTombstoneFinder {
     }
 
     private void findEventIn(
-            int segmentNumber, List<DamagedPart> damage, Erasure erasure, Erasure tombstone)
+            int segmentNumber,
+            List<RetainedCorruptRange> damage,
+            Tombstone erasure,
+            Tombstone tombstone)
             throws IOException {
         StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
         FoundEvent found = new FoundEvent();
@@ -94,7 +98,8 @@ final class BlockedTombstoneFinder {
                 index.lastStreamVersionUpTo(key.high(), key.low(), erasure.lastVersion(), found);
         while (version >= erasure.firstVersion()) {
             boolean isInSegment = FrameLocation.segmentNumber(found.location()) == segmentNumber;
-            for (DamagedPart part : isInSegment ? damage : List.<DamagedPart>of()) {
+            for (RetainedCorruptRange part :
+                    isInSegment ? damage : List.<RetainedCorruptRange>of()) {
                 if (part.covers(FrameLocation.fileOffset(found.location()))) {
                     block(tombstone, "version " + version, part.problem());
                     return;
@@ -112,11 +117,12 @@ final class BlockedTombstoneFinder {
      * @param unsure partitions whose obsolete entries are not all known
      */
     void onDamageAmongObsoleteEntries(
-            SegmentId segment, List<DamagedPart> damage, Set<Integer> unsure) throws IOException {
-        for (DamagedPart part : damage) {
-            boolean isUnattributed = part.partitionId() == DamagedPart.UNKNOWN;
+            SegmentId segment, List<RetainedCorruptRange> damage, Set<Integer> unsure)
+            throws IOException {
+        for (RetainedCorruptRange part : damage) {
+            boolean isUnattributed = part.partitionId() == RetainedCorruptRange.UNKNOWN;
             String bytes = isUnattributed ? bytesOf(segment, part) : "";
-            for (Erasure erasure : batch) {
+            for (Tombstone erasure : batch) {
                 if (erasure.partitionId() == part.partitionId()
                         || unsure.contains(erasure.partitionId())
                         || bytes == null
@@ -128,7 +134,8 @@ final class BlockedTombstoneFinder {
     }
 
     /** Returns the corrupt bytes as a Latin-1 string, or null if they cannot be searched. */
-    private @Nullable String bytesOf(SegmentId segment, DamagedPart part) throws IOException {
+    private @Nullable String bytesOf(SegmentId segment, RetainedCorruptRange part)
+            throws IOException {
         if (part.end() - part.start() > MAX_SEARCHED_BYTES) {
             return null;
         }

@@ -1,15 +1,13 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.deadline.internal.DeadlineScheduler;
+import io.sierra.storage.deadline.DeadlineScheduler;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
@@ -24,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lifecycle of one bucket of an open store: loading, open or failed. Thread-safe.
+ * A group of partitions that share segment files and a writer thread. This class tracks the
+ * bucket's lifecycle in an open store: loading, open or failed. Thread-safe.
  *
  * <p>A sealed segment without an index may have lost entries, and only reading the segment reveals
  * that. The bucket therefore serves nothing until every index that lookups need exists. Other
@@ -45,7 +45,7 @@ public final class Bucket implements AutoCloseable {
     private final int bucketId;
     private final Map<Integer, PartitionLog> logs;
     private final List<Integer> partitionIds;
-    @Published private volatile DamageNotes notes;
+    @Published private volatile CorruptionRecord corruptionRecord;
     private final IndexOptions options;
 
     /** Keeps readers out while the files of a replicated bucket are swapped. */
@@ -53,7 +53,7 @@ public final class Bucket implements AutoCloseable {
 
     @Published private volatile @Nullable PartitionRemoval removal;
 
-    @Published private volatile @Nullable BucketReopening reopening;
+    @Published private volatile @Nullable BucketReopener reopening;
 
     /** The result of recovery, or null if recovery failed with an unexpected exception. */
     @Published private volatile @Nullable RecoveredBucket recovered;
@@ -65,6 +65,7 @@ public final class Bucket implements AutoCloseable {
     @Published private volatile State state;
     @Published private volatile List<String> findings;
     @Published private volatile Runnable onChange = () -> {};
+    @Published private volatile LongConsumer onSync = _ -> {};
 
     /** The lifecycle state of a bucket, which determines whether it can be read. */
     public sealed interface State {
@@ -153,7 +154,7 @@ public final class Bucket implements AutoCloseable {
         this(
                 recovered.bucketId(),
                 recovered.logs(),
-                recovered.notes(),
+                recovered.corruptionRecord(),
                 recovered,
                 plannedBytes,
                 options);
@@ -164,10 +165,16 @@ public final class Bucket implements AutoCloseable {
     Bucket(
             int bucketId,
             Map<Integer, PartitionLog> logs,
-            DamageNotes notes,
+            CorruptionRecord corruptionRecord,
             RuntimeException error,
             IndexOptions options) {
-        this(bucketId, logs, notes, /* recovered= */ null, /* plannedBytes= */ 0, options);
+        this(
+                bucketId,
+                logs,
+                corruptionRecord,
+                /* recovered= */ null,
+                /* plannedBytes= */ 0,
+                options);
         state = new Failed("recovery failed: " + error);
         findings = List.of("bucket %d is offline: %s".formatted(bucketId, error));
         LOG.error("bucket {} cannot be recovered and is offline", bucketId, error);
@@ -176,14 +183,14 @@ public final class Bucket implements AutoCloseable {
     private Bucket(
             int bucketId,
             Map<Integer, PartitionLog> logs,
-            DamageNotes notes,
+            CorruptionRecord corruptionRecord,
             @Nullable RecoveredBucket recovered,
             long plannedBytes,
             IndexOptions options) {
         this.bucketId = bucketId;
         this.logs = logs;
         this.partitionIds = logs.keySet().stream().sorted().toList();
-        this.notes = notes;
+        this.corruptionRecord = corruptionRecord;
         this.options = options;
         this.recovered = recovered;
         this.progress = new Loading(bucketId, plannedBytes);
@@ -211,7 +218,6 @@ public final class Bucket implements AutoCloseable {
         return bucketId;
     }
 
-    @Internal
     public List<Integer> partitionIds() {
         return partitionIds;
     }
@@ -256,7 +262,6 @@ public final class Bucket implements AutoCloseable {
      * Returns true if the bucket has neither entries nor promises. The bucket thread must not be
      * running.
      */
-    @Internal
     public boolean isBlank() {
         return isEmpty()
                 && logs.values().stream()
@@ -264,7 +269,6 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns true if the bucket is open, and may have lost entries whose loss was accepted. */
-    @Internal
     public boolean mayHaveAcceptedLoss() {
         return state instanceof Open(BucketStore store)
                 && partitionIds.stream().anyMatch(store.replicatedLogs()::mayHaveLoss);
@@ -276,19 +280,23 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns the scheduler of this bucket's deadlines. */
-    @Internal
     public DeadlineScheduler deadlines() {
         return deadlines;
     }
 
     /** Returns the persistent record of corruption in this bucket. */
-    public DamageNotes notes() {
-        return notes;
+    public CorruptionRecord corruptionRecord() {
+        return corruptionRecord;
     }
 
     /** Returns messages about the truncations and corruption found by recovery, if any. */
     public List<String> findings() {
         return findings;
+    }
+
+    /** Sets a callback that receives the duration of each log sync, in nanoseconds. */
+    public void onSync(LongConsumer action) {
+        onSync = action;
     }
 
     /** Sets a callback that runs when background loading succeeds or fails. */
@@ -325,7 +333,7 @@ public final class Bucket implements AutoCloseable {
         }
         try {
             load(recovered);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             state = new Failed("a file is unavailable: " + e.getMessage());
             loading.request(); // retries until the file is available
         } catch (RuntimeException e) {
@@ -335,7 +343,12 @@ public final class Bucket implements AutoCloseable {
     }
 
     private void load(RecoveredBucket recovered) throws IOException {
-        BucketStore store = recovered.open(progress.readBytes::add, backPressure, deadlines);
+        BucketStore store =
+                recovered.open(
+                        progress.readBytes::add,
+                        backPressure,
+                        deadlines,
+                        nanos -> onSync.accept(nanos));
         findings = recovered.findings();
         progress.onDone();
         state = new Open(store); // all corruption has been reported by now
@@ -373,7 +386,7 @@ public final class Bucket implements AutoCloseable {
             return; // loading was cancelled
         }
         String what =
-                failure instanceof UnreachableException
+                failure instanceof StorageUnavailableException
                         ? "a file is unavailable: "
                         : "the indexes cannot be rebuilt: ";
         state = new Failed(what + failure.getMessage());
@@ -381,7 +394,6 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Starts to remove the logs of partitions. Bucket thread only, while no removal is running. */
-    @Internal
     public void startRemoval(Set<Integer> partitionIds) {
         removal =
                 new PartitionRemoval(
@@ -389,7 +401,6 @@ public final class Bucket implements AutoCloseable {
     }
 
     /** Returns the running removal, or null. */
-    @Internal
     public @Nullable PartitionRemoval removal() {
         PartitionRemoval last = removal;
         return last == null || last.isDone() ? null : last;
@@ -399,30 +410,27 @@ public final class Bucket implements AutoCloseable {
         return Objects.requireNonNull(recovered);
     }
 
-    void request(BucketReopening requested) {
+    void request(BucketReopener requested) {
         reopening = requested;
     }
 
     /** Returns the reopening that healing waits for, or null. */
-    @Internal
-    public @Nullable BucketReopening reopening() {
-        BucketReopening last = reopening;
+    public @Nullable BucketReopener reopening() {
+        BucketReopener last = reopening;
         return last == null || last.isDone() ? null : last;
     }
 
     /** Runs a read, during which the bucket keeps its store. */
-    @Internal
-    public <T> T read(MappedPages.Read<T> read) throws IOException {
+    public <T> T read(MappedPageGuard.Read<T> read) throws IOException {
         swapping.readLock().lock();
         try {
-            return MappedPages.read(read);
+            return MappedPageGuard.read(read);
         } finally {
             swapping.readLock().unlock();
         }
     }
 
     /** Returns true if a reopening has replaced the given store. Waits for a swap in progress. */
-    @Internal
     public boolean isSwappedSince(State before) {
         swapping.readLock().lock();
         try {
@@ -471,9 +479,10 @@ public final class Bucket implements AutoCloseable {
                 }
                 log.succeed(previous);
             }
-            BucketStore store = after.open(_ -> {}, backPressure, deadlines);
+            BucketStore store =
+                    after.open(_ -> {}, backPressure, deadlines, nanos -> onSync.accept(nanos));
             store().compactor().handOverTo(store.compactor(), changed);
-            notes = after.notes();
+            corruptionRecord = after.corruptionRecord();
             recovered = after;
             state = new Open(store);
         } catch (IOException | RuntimeException e) {
@@ -499,7 +508,7 @@ public final class Bucket implements AutoCloseable {
             removal.close();
         }
         if (state instanceof Open(BucketStore store)) {
-            try (ExcessTombstones _ = store.compactor().waiting().excess()) {
+            try (TombstoneOverflowQueue _ = store.compactor().waiting().excess()) {
                 store.close();
             }
         } else if (recovered != null) {

@@ -1,13 +1,13 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.resources.DiskSpaceGate;
+import io.sierra.storage.resources.TombstoneHeapBudget;
 import java.util.random.RandomGenerator;
 
 /**
- * A bucket's place in its store, and the resources that the store provides. Nothing here depends on
- * the contents of the bucket's log.
+ * The identity, settings and store-wide resources that a bucket is opened with. Nothing here
+ * depends on the contents of the bucket's log.
  *
  * @param cacheBytes size of the stream head cache
  * @param random source of generated ids
@@ -15,13 +15,27 @@ import java.util.random.RandomGenerator;
  * @param tombstones the memory for pending tombstones, which all buckets share
  * @param bulkWrites the gate for large writes, which all buckets share
  */
-record BucketContext(
+public record BucketContext(
         int bucketId,
         Partitioning partitioning,
         BucketFiles files,
-        DamageListener damageListener,
+        CorruptionListener damageListener,
         long cacheBytes,
         RandomGenerator random,
-        Quorum quorum,
-        TombstoneBudget tombstones,
-        BulkWriteGate bulkWrites) {}
+        CommitRule quorum,
+        TombstoneHeapBudget tombstones,
+        DiskSpaceGate bulkWrites) {
+
+    BucketContext with(BucketFiles newFiles, CommitRule newQuorum) {
+        return new BucketContext(
+                bucketId,
+                partitioning,
+                newFiles,
+                damageListener,
+                cacheBytes,
+                random,
+                newQuorum,
+                tombstones,
+                bulkWrites);
+    }
+}

@@ -4,21 +4,19 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -38,10 +36,10 @@ public record BucketFiles(
         MappingCache mappings,
         UUID storeId,
         long segmentSizeBytes,
-        SegmentLengths lengths,
+        SegmentSizeThresholds lengths,
         Executor background,
         InstantSource clock,
-        FeatureGate features,
+        FormatFeatureGate features,
         RandomGenerator secrets,
         long eraseDelayMillis) {
 
@@ -70,13 +68,13 @@ public record BucketFiles(
     }
 
     /** Opens a segment to read a few frames, without first scanning its trailing zeros. */
-    FrameSearch openForLookup(SegmentId segment) throws IOException {
-        return new FrameSearch(segment, device.openForReading(segment.dataFile()));
+    ValidFrameFinder openForLookup(SegmentId segment) throws IOException {
+        return new ValidFrameFinder(segment, device.openForReading(segment.dataFile()));
     }
 
     /** Opens a segment that is not being written, to scan its frames. */
-    FrameSearch search(SegmentId segment) throws IOException {
-        return FrameSearch.inQuietFile(segment, device.openForReading(segment.dataFile()));
+    ValidFrameFinder search(SegmentId segment) throws IOException {
+        return ValidFrameFinder.inQuietFile(segment, device.openForReading(segment.dataFile()));
     }
 
     /**
@@ -91,11 +89,11 @@ public record BucketFiles(
     SegmentWriter create(
             SegmentId segment,
             long previousDataEnd,
-            Collection<Checkpoint.Position> positions,
+            Collection<SegmentCheckpoint.Position> positions,
             long carriedBytes,
-            SpareSegment spare,
+            PreallocatedSegmentFile spare,
             ByteBuffer batch,
-            @Nullable DiskReserve reserve)
+            @Nullable ReservedSpaceWriteKind reserve)
             throws IOException {
         String path = segment.dataFile();
         device.createDirectories(segment.directory());
@@ -103,7 +101,7 @@ public record BucketFiles(
         mappings.invalidate(path);
         long allocatedEnd = spare.giveTo(path);
         DeviceFile file = allocatedEnd > 0 ? device.open(path) : device.create(path);
-        SegmentAllocator allocator = null;
+        SegmentPreallocator allocator = null;
         try {
             int checkpointLength = (int) FrameEncoder.lengthOfCheckpoint(positions.size());
             long end = SegmentHeader.LENGTH_BYTES + (long) checkpointLength;
@@ -145,14 +143,14 @@ public record BucketFiles(
         }
     }
 
-    SpareSegment spare(int bucketId) {
-        return new SpareSegment(device, bucketId, segmentSizeBytes, background);
+    PreallocatedSegmentFile spare(int bucketId) {
+        return new PreallocatedSegmentFile(device, bucketId, segmentSizeBytes, background);
     }
 
     /** Returns true if the disk has enough free space for {@link #create}. */
     boolean hasSpaceForSegment() throws IOException {
-        return SegmentAllocator.hasSpace(
-                device, Math.min(segmentSizeBytes, SegmentAllocator.STEP_BYTES));
+        return SegmentPreallocator.hasSpace(
+                device, Math.min(segmentSizeBytes, SegmentPreallocator.STEP_BYTES));
     }
 
     /** Opens a segment for appending at {@code end}. The file holds only zeros after that. */
@@ -168,8 +166,8 @@ public record BucketFiles(
         }
     }
 
-    private SegmentAllocator allocator(String path, long allocatedEnd) throws IOException {
-        return new SegmentAllocator(
+    private SegmentPreallocator allocator(String path, long allocatedEnd) throws IOException {
+        return new SegmentPreallocator(
                 device, mappings, path, allocatedEnd, segmentSizeBytes, background);
     }
 
@@ -184,30 +182,5 @@ public record BucketFiles(
     private SegmentHeader header(SegmentId segment, long previousDataEnd) {
         return SegmentHeader.of(
                 segment, storeId, clock.millis() * BucketStore.NANOS_PER_MILLI, previousDataEnd);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor. This one records no features in {@code meta.json}.
-     */
-    @Deprecated
-    public BucketFiles(
-            Device device,
-            MappingCache mappings,
-            UUID storeId,
-            long segmentSizeBytes,
-            SegmentLengths lengths,
-            Executor background,
-            InstantSource clock) {
-        this(
-                device,
-                mappings,
-                storeId,
-                segmentSizeBytes,
-                lengths,
-                background,
-                clock,
-                FeatureGate.OPEN,
-                new SecureRandom(),
-                TimeUnit.HOURS.toMillis(1));
     }
 }

@@ -1,14 +1,8 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.bucket.internal.BucketSwap;
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.random.RandomGenerator;
 
 /**
  * Recovers a bucket at startup, in two steps. {@link #recover} reads only the last segment ({@link
@@ -28,113 +21,42 @@ import java.util.random.RandomGenerator;
 public final class BucketRecovery {
     private static final int MISSING_BUCKET_MAPPINGS = 16;
 
+    private final BucketContext context;
     private final int bucketId;
-    private final Partitioning partitioning;
     private final BucketFiles files;
-    private final long cacheBytes;
-    private final RandomGenerator random;
-    private final Quorum quorum;
-    private final DamageListener damageListener;
-    private final DamageNotes notes;
+    private final CorruptionRecord corruptionRecord;
     private final LastSegmentFinder lastSegment;
-    private final SpareSegment spare;
+    private final PreallocatedSegmentFile spare;
     private final Map<Integer, PartitionLog> logs = new HashMap<>();
     private final List<String> findings = new ArrayList<>();
 
-    BucketRecovery(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
-            long cacheBytes,
-            RandomGenerator random,
-            Quorum quorum,
-            DamageListener damageListener)
-            throws IOException {
-        this.quorum = quorum;
-        this.bucketId = bucketId;
-        this.partitioning = partitioning;
-        this.files = files;
-        this.cacheBytes = cacheBytes;
-        this.random = random;
-        this.damageListener = damageListener;
-        for (int id = bucketId;
-                id < partitioning.partitionCount();
-                id += partitioning.bucketCount()) {
+    BucketRecovery(BucketContext context) throws IOException {
+        this.context = context;
+        this.bucketId = context.bucketId();
+        this.files = context.files();
+        boolean isReplica = context.quorum() != CommitRule.ALONE;
+        for (int id : context.partitioning().partitionsOf(bucketId)) {
             logs.put(
                     id,
-                    new PartitionLog(
-                            id,
-                            /* isReplica= */ quorum != Quorum.ALONE,
-                            damageListener::onPartitionFailed));
+                    new PartitionLog(id, isReplica, context.damageListener()::onPartitionFailed));
         }
-        this.notes = DamageNotes.read(files.device(), bucketId, logs.keySet());
-        this.lastSegment = new LastSegmentFinder(files, bucketId, logs.size(), notes);
+        this.corruptionRecord = CorruptionRecord.read(files.device(), bucketId, logs.keySet());
+        this.lastSegment = new LastSegmentFinder(files, bucketId, logs.size(), corruptionRecord);
         this.spare = files.spare(bucketId);
     }
 
-    /**
-     * Recovers or creates a bucket, and makes its last segment durable.
-     *
-     * @param cacheBytes size of the stream head cache
-     * @param random source of generated ids
-     * @param quorum decides which durable entries are committed; the rest stay uncommitted
-     * @return the bucket in the state {@link Bucket.Loading}, or {@link Bucket.Failed} after an
-     *     unexpected exception, so that other buckets can still open
-     * @throws IOException if the device fails, but not for corrupt contents
-     */
-    public static Bucket recover(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
-            IndexOptions indexOptions,
-            long cacheBytes,
-            RandomGenerator random,
-            Quorum quorum,
-            DamageListener damageListener)
-            throws IOException {
-        return recover(
-                bucketId,
-                partitioning,
-                files,
-                indexOptions,
-                cacheBytes,
-                random,
-                quorum,
-                damageListener,
-                TombstoneBudget.ofHeap(partitioning.bucketCount()),
-                new BulkWriteGate(
-                        files.device(),
-                        files.segmentSizeBytes(),
-                        /* segments= */ () -> 0,
-                        files.clock()),
-                /* missing= */ _ -> false);
-    }
-
     /** Distinguishes a bucket that has been lost from a bucket that is not yet created. */
-    @Internal
     public interface MissingBuckets {
         boolean contains(int bucketId) throws IOException;
     }
 
-    /** Also takes what the store's buckets share, and opens a missing bucket offline. */
-    @Internal
+    /** Recovers a bucket. A bucket that is missing, or whose recovery fails, is opened offline. */
     public static Bucket recover(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
-            IndexOptions indexOptions,
-            long cacheBytes,
-            RandomGenerator random,
-            Quorum quorum,
-            DamageListener damageListener,
-            TombstoneBudget tombstones,
-            BulkWriteGate bulkWrites,
-            MissingBuckets missing)
+            BucketContext context, IndexOptions indexOptions, MissingBuckets missing)
             throws IOException {
-        BucketRecovery recovery =
-                new BucketRecovery(
-                        bucketId, partitioning, files, cacheBytes, random, quorum, damageListener);
-        BucketSwap swap = new BucketSwap(files.device(), bucketId);
+        int bucketId = context.bucketId();
+        BucketRecovery recovery = new BucketRecovery(context);
+        BucketDirectorySwap swap = new BucketDirectorySwap(context.files().device(), bucketId);
         RecoveredBucket recovered;
         try {
             swap.complete();
@@ -142,10 +64,11 @@ public final class BucketRecovery {
                 recovery = recovery.ofMissingBucket();
             } else {
                 swap.cleanUp();
+                HealableBucket.deleteLeftovers(context.files().device(), bucketId);
             }
-            recovered = recovery.recover(indexOptions, tombstones, bulkWrites);
+            recovered = recovery.recover(indexOptions);
         } catch (RuntimeException e) {
-            return new Bucket(bucketId, recovery.logs, recovery.notes, e, indexOptions);
+            return new Bucket(bucketId, recovery.logs, recovery.corruptionRecord, e, indexOptions);
         }
         try {
             return new Bucket(recovered, recovered.plannedBytes(), indexOptions);
@@ -158,18 +81,18 @@ public final class BucketRecovery {
     private BucketRecovery ofMissingBucket() throws IOException {
         BucketFiles temporary =
                 files.on(
-                        new MissingBucketDevice(files.device(), bucketId), MISSING_BUCKET_MAPPINGS);
-        return new BucketRecovery(
-                bucketId, partitioning, temporary, cacheBytes, random, quorum, damageListener);
+                        new MissingBucketPlaceholderDevice(files.device(), bucketId),
+                        MISSING_BUCKET_MAPPINGS);
+        return new BucketRecovery(context.with(temporary, context.quorum()));
     }
 
-    RecoveredBucket recover(
-            IndexOptions indexOptions, TombstoneBudget tombstones, BulkWriteGate bulkWrites)
-            throws IOException {
-        SpareSegment.deleteStale(files.device(), bucketId);
+    RecoveredBucket recover(IndexOptions indexOptions) throws IOException {
+        PreallocatedSegmentFile.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();
-        notes.damages().forEach(this::fail);
-        SealedSegmentReplayer sealed = new SealedSegmentReplayer(files, bucketId, logs, notes);
+        corruptionRecord.damages().forEach(this::fail);
+        SealedSegmentReplayer sealed =
+                new SealedSegmentReplayer(
+                        files, bucketId, logs, corruptionRecord, /* observer= */ _ -> {});
         sealed.reportMissing(last);
         IndexRecovery indexes =
                 IndexRecovery.begin(
@@ -180,11 +103,11 @@ public final class BucketRecovery {
                         sealed,
                         indexOptions);
         try {
-
             ByteBuffer batch = SegmentWriter.newBatch(files.segmentSizeBytes());
             SegmentId segment = files.segment(bucketId, Math.max(last, 0));
             LastSegmentRecovery recovery =
-                    new LastSegmentRecovery(files, segment, logs, indexes, notes, findings);
+                    new LastSegmentRecovery(
+                            files, segment, logs, indexes, corruptionRecord, findings);
             SegmentWriter writer =
                     last < 0
                             ? files.create(
@@ -202,18 +125,15 @@ public final class BucketRecovery {
             logs.values().forEach(log -> confirm(log, openIndex));
             logs.values().forEach(log -> log.watermark().handOver());
             return new RecoveredBucket(
-                    new BucketContext(
-                            bucketId,
-                            partitioning,
-                            files,
-                            damageListener,
-                            cacheBytes,
-                            random,
-                            quorum,
-                            tombstones,
-                            bulkWrites),
+                    context,
                     new RecoveredBucket.Parts(
-                            logs, notes, indexes, openIndex, writer, spare, markedDurableEnd),
+                            logs,
+                            corruptionRecord,
+                            indexes,
+                            openIndex,
+                            writer,
+                            spare,
+                            markedDurableEnd),
                     findings);
         } catch (IOException | RuntimeException e) {
             indexes.close();
@@ -223,40 +143,16 @@ public final class BucketRecovery {
 
     private void confirm(PartitionLog log, OpenIndex index) {
         log.confirmUpTo(
-                quorum.confirmedIndex(log.partitionId(), log.lastLogIndex()),
+                context.quorum().confirmedIndex(log.partitionId(), log.lastLogIndex()),
                 entry -> entry.addTo(index, log.partitionId()));
     }
 
     private void fail(int partitionId, String damage) {
         PartitionLog log = logs.get(partitionId);
-        if (log != null && notes.areLost()) {
+        if (log != null && corruptionRecord.areLost()) {
             log.failWithUnknownEnd(damage);
         } else if (log != null) {
             log.fail(damage);
         }
-    }
-
-    /**
-     * @deprecated Use the overload with a {@link Quorum}, and pass {@link Quorum#ALONE}.
-     */
-    @Deprecated
-    public static Bucket recover(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
-            IndexOptions indexOptions,
-            long cacheBytes,
-            RandomGenerator random,
-            DamageListener damageListener)
-            throws IOException {
-        return recover(
-                bucketId,
-                partitioning,
-                files,
-                indexOptions,
-                cacheBytes,
-                random,
-                Quorum.ALONE,
-                damageListener);
     }
 }

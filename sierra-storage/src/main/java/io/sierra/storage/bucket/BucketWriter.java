@@ -2,25 +2,22 @@ package io.sierra.storage.bucket;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.bucket.SegmentAllocator.Shortage;
-import io.sierra.storage.bucket.internal.RollPolicy;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
+import io.sierra.storage.bucket.SegmentPreallocator.Shortage;
 import io.sierra.storage.concurrent.Counter;
-import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.OpenIndex;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.FileWindow;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.ReplicaState;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -30,6 +27,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,9 +88,9 @@ final class BucketWriter implements AutoCloseable {
     private final BucketFiles files;
     private final Collection<PartitionLog> logs;
     private Runnable onDurable = () -> {};
-    private Erasures erasures = Erasures.NONE;
+    private TombstoneSet erasures = TombstoneSet.NONE;
     private final BucketIndex index;
-    private final SpareSegment spare;
+    private final PreallocatedSegmentFile spare;
     private final FrameEncoder encoder = new FrameEncoder();
     private final Deque<OpenSegment> openSegments = new ArrayDeque<>();
     @Published private volatile SegmentWriter segmentWriter;
@@ -110,7 +108,7 @@ final class BucketWriter implements AutoCloseable {
      */
     private boolean rollingOver;
 
-    @Published private volatile RollPolicy rollPolicy = RollPolicy.ANY_TIME;
+    @Published private volatile SegmentRollPolicy rollPolicy = SegmentRollPolicy.ANY_TIME;
 
     /** The corrupt uncommitted entry that prevented the last early roll, or null. */
     @Published private volatile @Nullable String corruptCarryOver;
@@ -124,7 +122,7 @@ final class BucketWriter implements AutoCloseable {
     @Published private volatile @Nullable String failure;
     private Cause lastBackPressureCause = Cause.UNCOMMITTED;
     private final Counter syncs = new Counter();
-    private final DurationCounts syncTimes = new DurationCounts();
+    private final LongConsumer onSync;
     private final Counter writtenBytes = new Counter();
 
     /** A segment whose index is not sealed yet. Only the newest such segment receives frames. */
@@ -148,6 +146,7 @@ final class BucketWriter implements AutoCloseable {
      *
      * @param openIndex the index of the last segment
      * @param markedDurableEnd end of the log if a frame records that it is durable, otherwise 0
+     * @param onSync receives the duration of each log sync, in nanoseconds
      */
     BucketWriter(
             int bucketId,
@@ -156,8 +155,9 @@ final class BucketWriter implements AutoCloseable {
             BucketIndex index,
             OpenIndex openIndex,
             SegmentWriter segmentWriter,
-            SpareSegment spare,
-            long markedDurableEnd) {
+            PreallocatedSegmentFile spare,
+            long markedDurableEnd,
+            LongConsumer onSync) {
         this.bucketId = bucketId;
         this.files = files;
         this.logs = logs;
@@ -165,6 +165,7 @@ final class BucketWriter implements AutoCloseable {
         this.segmentWriter = segmentWriter;
         this.spare = spare;
         this.markedDurableEnd = markedDurableEnd;
+        this.onSync = onSync;
         OpenSegment open = new OpenSegment(openIndex);
         for (PartitionLog log : logs) {
             open.uncommittedEntries += log.unconfirmed().size();
@@ -184,8 +185,8 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Returns the size limit for the frame of a new transaction. */
-    long maxTransactionBytes(Quorum quorum) {
-        return quorum == Quorum.ALONE ? maxFrameBytes : maxFrameBytes / REPLICATED_DIVISOR;
+    long maxTransactionBytes(CommitRule quorum) {
+        return quorum == CommitRule.ALONE ? maxFrameBytes : maxFrameBytes / REPLICATED_DIVISOR;
     }
 
     /** Sets the callback that commits entries after the sync that precedes a segment roll. */
@@ -194,7 +195,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Sets the committed tombstones, whose events are omitted when entries are carried over. */
-    void omitFromCarryOver(Erasures confirmed) {
+    void omitFromCarryOver(TombstoneSet confirmed) {
         erasures = confirmed;
     }
 
@@ -291,7 +292,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Like {@link #ensureSpace}, for an entry that may use the reserve of a full disk. */
-    @Nullable Failure ensureSpaceInReserve(int lengthBytes, DiskReserve reserve)
+    @Nullable Failure ensureSpaceInReserve(int lengthBytes, ReservedSpaceWriteKind reserve)
             throws IOException {
         Failure rejection = ensureSpace(lengthBytes);
         if (!(rejection instanceof Failure.DiskFull) || segmentWriter.isBatchFull(lengthBytes)) {
@@ -308,7 +309,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private boolean isSpareWanted() {
-        SegmentLengths lengths = files.lengths();
+        SegmentSizeThresholds lengths = files.lengths();
         return segmentWriter.addedBytes() > lengths.spareAfterBytes()
                 || addedEvents() > lengths.segmentEvents() / 2;
     }
@@ -388,9 +389,9 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private @Nullable Failure rollOver(
-            long neededBytes, boolean releasesSpace, @Nullable DiskReserve reserve)
+            long neededBytes, boolean releasesSpace, @Nullable ReservedSpaceWriteKind reserve)
             throws IOException {
-        if (rollPolicy == RollPolicy.NEVER && !rollingOver) {
+        if (rollPolicy == SegmentRollPolicy.NEVER && !rollingOver) {
             return backPressure(Cause.UNCOMMITTED);
         }
         Failure rejection = makeAllDurable();
@@ -404,10 +405,10 @@ final class BucketWriter implements AutoCloseable {
         SegmentRollCarryOver carried;
         try {
             carried = SegmentRollCarryOver.read(files, ended.segment(), logs, erasures);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             return onRollFailed(new Shortage.Refused(e.toString()), e.toString());
         }
-        List<Checkpoint.Position> positions = PartitionLog.positions(logs);
+        List<SegmentCheckpoint.Position> positions = PartitionLog.positions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {
@@ -430,7 +431,7 @@ final class BucketWriter implements AutoCloseable {
                             ended.batch(),
                             reserve);
         } catch (IOException e) {
-            Shortage found = Shortage.of(e, files.device(), SegmentAllocator.STEP_BYTES);
+            Shortage found = Shortage.of(e, files.device(), SegmentPreallocator.STEP_BYTES);
             return onRollFailed(found, e.toString());
         }
         onRollSucceeded();
@@ -452,7 +453,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Any thread. */
-    void setRollPolicy(RollPolicy policy) {
+    void setRollPolicy(SegmentRollPolicy policy) {
         rollPolicy = policy;
     }
 
@@ -463,11 +464,11 @@ final class BucketWriter implements AutoCloseable {
 
     /** Rolls a segment that is not full, so that appends can continue if the roll is impossible. */
     private @Nullable Failure rollEarly(boolean releasesSpace) throws IOException {
-        if (rollPolicy != RollPolicy.ANY_TIME) {
+        if (rollPolicy != SegmentRollPolicy.ANY_TIME) {
             return new Failure.ReadFailed("the open segment must be healed first");
         }
         try {
-            return rollOver(/* neededBytes= */ 0, releasesSpace, DiskReserve.DELETION);
+            return rollOver(/* neededBytes= */ 0, releasesSpace, ReservedSpaceWriteKind.DELETION);
         } catch (CorruptSegmentException e) {
             corruptCarryOver = e.getMessage();
             return new Failure.ReadFailed(String.valueOf(e.getMessage()));
@@ -505,7 +506,7 @@ final class BucketWriter implements AutoCloseable {
      * @return why the segment cannot be rolled yet, or null if it was rolled
      */
     @Nullable String rollOpenSegment() throws IOException {
-        Shortage shortage = shortageOfSegment(DiskReserve.DELETION, uncommittedBytes);
+        Shortage shortage = shortageOfSegment(ReservedSpaceWriteKind.DELETION, uncommittedBytes);
         Failure rejection =
                 shortage == null ? rollEarly(/* releasesSpace= */ false) : toFailure(shortage);
         return rejection == null ? null : rejection.toString();
@@ -513,7 +514,7 @@ final class BucketWriter implements AutoCloseable {
 
     /** Like {@link #rollOpenSegment}, but also truncates unused space. Returns true on success. */
     boolean rollAndTruncate() throws IOException {
-        if (shortageOfSegment(DiskReserve.DELETION, uncommittedBytes) != null) {
+        if (shortageOfSegment(ReservedSpaceWriteKind.DELETION, uncommittedBytes) != null) {
             return false;
         }
         noteDurableEnd();
@@ -521,14 +522,14 @@ final class BucketWriter implements AutoCloseable {
         return rollEarly(truncate) == null;
     }
 
-    /** See {@link SpareSegment#release}. */
+    /** See {@link PreallocatedSegmentFile#release}. */
     void releaseSpare() {
         spare.release();
     }
 
     /** Returns true if {@link #rollAndTruncate} would free more than the next segment takes. */
     boolean hasMuchUnusedSpace() {
-        long lengthBytes = 2 * SegmentAllocator.AHEAD_BYTES;
+        long lengthBytes = 2 * SegmentPreallocator.AHEAD_BYTES;
         return segmentWriter.fits(lengthBytes) && segmentWriter.isAllocated(lengthBytes);
     }
 
@@ -559,14 +560,15 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Returns null if the spare file, the disk or the reserve has space for a new segment. */
-    private @Nullable Shortage shortageOfSegment(@Nullable DiskReserve reserve, long carriedBytes) {
+    private @Nullable Shortage shortageOfSegment(
+            @Nullable ReservedSpaceWriteKind reserve, long carriedBytes) {
         Shortage shortage = spare.isReady() ? null : shortageOfSegment();
         boolean isInReserve =
                 reserve != null
                         && shortage instanceof Shortage.DiskFull
                         && reserve.allows(
                                 diskFull().usableBytes(),
-                                carriedBytes + SegmentAllocator.STEP_BYTES);
+                                carriedBytes + SegmentPreallocator.STEP_BYTES);
         return isInReserve ? null : shortage;
     }
 
@@ -606,14 +608,14 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Accounts for an uncommitted entry that was replaced, and so will never be indexed. */
-    void drop(UnconfirmedEntry entry) {
+    void drop(UncommittedEntry entry) {
         openSegmentOf(entry.segmentNumber()).uncommittedEntries--;
         uncommittedBytes -= entry.lengthBytes();
         assert uncommittedBytes >= 0 : "an uncommitted entry was dropped twice";
     }
 
     /** Adds a newly committed entry to its segment's index. */
-    void confirm(UnconfirmedEntry entry, int partitionId) {
+    void confirm(UncommittedEntry entry, int partitionId) {
         OpenSegment holder = openSegmentOf(entry.segmentNumber());
         entry.addTo(holder.index, partitionId);
         holder.uncommittedEntries--;
@@ -661,7 +663,7 @@ final class BucketWriter implements AutoCloseable {
         try {
             segmentWriter.sync();
             syncs.add(1);
-            syncTimes.record(System.nanoTime() - start);
+            onSync.accept(System.nanoTime() - start);
         } catch (IOException e) {
             fail(e);
             throw e;
@@ -800,18 +802,13 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Any thread. */
-    DurableEnd durableEnd() {
+    SyncedLogPosition durableEnd() {
         SegmentWriter open = segmentWriter;
-        return new DurableEnd(open.segment().segmentNumber(), open.durableEnd());
+        return new SyncedLogPosition(open.segment().segmentNumber(), open.durableEnd());
     }
 
     long syncs() {
         return syncs.get();
-    }
-
-    /** Histogram of the log sync durations. Any thread. */
-    DurationCounts syncTimes() {
-        return syncTimes;
     }
 
     long writtenBytes() {
@@ -830,7 +827,8 @@ final class BucketWriter implements AutoCloseable {
 
     /**
      * Syncs the log, records its durable end, releases unused space and closes the files. A segment
-     * longer than {@link SegmentLengths#sealAtCloseBytes} is sealed, to shorten the next recovery.
+     * longer than {@link SegmentSizeThresholds#sealAtCloseBytes} is sealed, to shorten the next
+     * recovery.
      */
     @Override
     public void close() throws IOException {

@@ -1,6 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.HashMap;
@@ -10,7 +9,6 @@ import java.util.Set;
 /**
  * Checks that files in cold storage exist, with one listing for each directory. Not thread-safe.
  */
-@Internal
 public final class ColdFileListing {
     private final Device device;
     private final Map<String, Set<String>> namesByDirectory = new HashMap<>();
@@ -25,7 +23,7 @@ public final class ColdFileListing {
      * @throws IOException if cold storage is not mounted, or another data directory owns the file
      */
     public boolean contains(String linkTarget) throws IOException {
-        ArchivedFile file = new ArchivedFile(linkTarget);
+        ArchivedSegmentFile file = new ArchivedSegmentFile(linkTarget);
         Set<String> names = namesByDirectory.get(file.directoryPath());
         if (names == null) {
             names = namesBeside(file);
@@ -34,11 +32,11 @@ public final class ColdFileListing {
         return names.contains(file.name());
     }
 
-    private Set<String> namesBeside(ArchivedFile file) throws IOException {
-        if (OfflineBucket.isDirectoryDeleted(device, file)) {
+    private Set<String> namesBeside(ArchivedSegmentFile file) throws IOException {
+        if (UnopenedBucket.isDirectoryDeleted(device, file)) {
             return Set.of();
         }
-        file.requireOwner(device, OfflineBucket.NOT_THE_OWNER);
+        file.requireOwner(device, UnopenedBucket.NOT_THE_OWNER);
         return Set.copyOf(device.outside(file.directoryPath()).list(""));
     }
 }

@@ -1,9 +1,9 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.Features;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Collections;
@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /** Tombstones that are compacted together, and the progress of that work. Not thread-safe. */
 final class CompactionBatch {
-    private final List<Erasure> tombstones;
-    private final Erasures erasures = new Erasures();
+    private final List<Tombstone> tombstones;
+    private final TombstoneSet erasures = new TombstoneSet();
     private final NavigableSet<Integer> segments = new TreeSet<>();
     private final BlockedTombstoneFinder blockedFinder;
     private final SmallestSegmentChooser sizes = new SmallestSegmentChooser();
@@ -31,22 +31,22 @@ final class CompactionBatch {
      * Finds the segments that the tombstones affect.
      *
      * @param isApplied selects tombstones that need only the removal of obsolete entries
-     * @param examinedSegments see {@link EraseNotes#examinedSegments}
+     * @param examinedSegments see {@link CompactionCheckpoint#examinedSegments}
      */
     CompactionBatch(
-            List<Erasure> tombstones,
+            List<Tombstone> tombstones,
             BucketFiles files,
             BucketIndex index,
-            TombstoneLookup lookups,
-            Predicate<Erasure> isApplied,
+            TombstonedEventLocator lookups,
+            Predicate<Tombstone> isApplied,
             int examinedSegments)
             throws IOException {
-        boolean isReplicated = files.features().has(Features.REPLICAS);
+        boolean isReplicated = files.features().has(FormatFeatures.REPLICAS);
         this.tombstones = tombstones;
         this.blockedFinder = new BlockedTombstoneFinder(files, index, tombstones, isReplicated);
         this.firstUnexamined = isReplicated ? examinedSegments : Integer.MAX_VALUE;
         this.examinedEnd = examinedSegments;
-        for (Erasure tombstone : tombstones) {
+        for (Tombstone tombstone : tombstones) {
             erasures.add(tombstone);
             if (!isApplied.test(tombstone)) {
                 lookups.addSegmentsOf(tombstone, segments, blockedFinder);
@@ -58,7 +58,7 @@ final class CompactionBatch {
     }
 
     /** Returns the batch's tombstones, indexed for matching against events. */
-    Erasures erasures() {
+    TombstoneSet erasures() {
         return erasures;
     }
 
@@ -85,7 +85,7 @@ final class CompactionBatch {
     }
 
     /** Marks a segment as compacted, and blocks the tombstones that its corrupt parts affect. */
-    void onDone(SegmentId segment, SegmentReplacer.Outcome outcome) throws IOException {
+    void onDone(SegmentId segment, CompactedSegmentInstaller.Outcome outcome) throws IOException {
         if (!outcome.damage().isEmpty()) {
             blockedFinder.onDamage(segment, outcome.damage());
             if (segment.segmentNumber() >= firstUnexamined) {
@@ -98,22 +98,25 @@ final class CompactionBatch {
         sizes.remove(segment.segmentNumber());
     }
 
-    /** Returns the value for {@link EraseNotes#examinedSegments} once the batch is complete. */
+    /**
+     * Returns the value for {@link CompactionCheckpoint#examinedSegments} once the batch is
+     * complete.
+     */
     int examinedSegments() {
         return examinedEnd;
     }
 
     /** Returns the tombstones that are fully applied once the batch is complete. */
-    List<Erasure> applied() {
+    List<Tombstone> applied() {
         return tombstones.stream()
                 .filter(tombstone -> blockedFinder.reasonOf(tombstone) == null)
                 .toList();
     }
 
     /** Returns the tombstones that corruption blocks, each with the reason. */
-    Map<Erasure, String> blocked() {
-        Map<Erasure, String> reasons = new LinkedHashMap<>();
-        for (Erasure tombstone : tombstones) {
+    Map<Tombstone, String> blocked() {
+        Map<Tombstone, String> reasons = new LinkedHashMap<>();
+        for (Tombstone tombstone : tombstones) {
             String reason = blockedFinder.reasonOf(tombstone);
             if (reason != null) {
                 reasons.put(tombstone, reason);

@@ -3,9 +3,11 @@ package io.sierra.storage.bucket;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits how often trims start a compaction. Compacting the open segment rolls it, and segments are
- * never removed, so a bucket with many segments compacts trims at most once a day. The limit does
- * not apply if a segment was rolled for another reason since the last compaction.
+ * Limits how often stream trims (deletions of old events) trigger a compaction. Compacting the
+ * segment that is being written starts a new segment, and segments are never removed, so frequent
+ * compactions would pile up segments. A bucket that already has many segments therefore compacts
+ * trims at most once a day, unless a new segment was started for another reason since the last
+ * compaction.
  */
 final class CompactionThrottle {
     /** Number of sealed segments from which the daily limit applies. */

@@ -1,9 +1,9 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.event.StreamCheck;
-import io.sierra.protocol.event.internal.Deadline;
-import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -14,23 +14,23 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore.Leader;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.deadline.internal.DeadlineClock.Reading;
-import io.sierra.storage.deadline.internal.DeadlineClock.Verdict;
-import io.sierra.storage.deadline.internal.DeadlineScheduler;
-import io.sierra.storage.deadline.internal.PendingDeadline;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.deadline.DeadlineClock.Reading;
+import io.sierra.storage.deadline.DeadlineClock.Verdict;
+import io.sierra.storage.deadline.DeadlineScheduler;
+import io.sierra.storage.deadline.PendingDeadline;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.DeadlineStreamContentKind;
+import io.sierra.storage.read.EventFieldCopier;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.FrameCursor;
-import io.sierra.storage.read.StreamKey;
-import io.sierra.storage.read.internal.DeadlineStreamContents;
-import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,9 +43,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's part of deadlines. Before an append is staged, this class fires the due deadlines of
- * the append's streams, so that the append finds their events. It also adds the stream version to
- * new records, and removes the records of a stream that is erased or deleted.
+ * Stores and fires deadlines (scheduled events) on a partition's leader. It adds the stream version
+ * to new deadline records, appends the events of due deadlines, and removes the records of a stream
+ * that is erased or deleted. {@link AppendPipeline} calls it for the appends that concern
+ * deadlines.
  *
  * <p>Every decision is based on the log, including its uncommitted entries. A fired event is an
  * ordinary entry with an expected version, so at most one leader can commit it.
@@ -61,11 +62,6 @@ final class DeadlineWriter {
             new Failure.InvalidArgument(
                     "a deadline cannot have a duration that is shorter than the difference between"
                             + " the clocks of the nodes: synchronize the clocks, or give a time");
-
-    private static final Failure NOT_UPGRADED =
-            new Failure.InvalidArgument(
-                    "a stream without events cannot have a deadline until all nodes run 0.5.0 or"
-                            + " later");
 
     /** Bounds the reads of one trim in the bucket thread. */
     private static final int MAX_KEPT_REASONS = 32;
@@ -95,7 +91,7 @@ final class DeadlineWriter {
             boolean isRemoved) {}
 
     /** Thrown if an entry that must precede an append cannot be staged now. */
-    private static final class RejectedException extends IOException {
+    static final class RejectedException extends IOException {
         private static final long serialVersionUID = 1;
         final transient Failure failure;
 
@@ -118,17 +114,12 @@ final class DeadlineWriter {
         this.index = index;
     }
 
-    /** Stages an append, after the entries that deadlines require before it. */
-    AppendResult stage(NewTransaction append, int partitionId, Leader leader) {
-        long end = logs.get(partitionId).nextSequence();
-        AppendResult result = stageOrDeduplicate(append, partitionId, leader);
-        if (!(result instanceof Appended first) || first.firstPartitionSequence() >= end) {
-            return result;
-        }
+    /** Returns the result of a retried append, given the result of its first attempt. */
+    AppendResult checkRetry(NewTransaction append, Appended first, int partitionId) {
         EventReader committed = scheduler.reader();
         return committed == null
                 ? first
-                : new DeadlineRetryCheck(
+                : new DeadlineAppendDeduplicator(
                                 append,
                                 first,
                                 committed,
@@ -141,43 +132,18 @@ final class DeadlineWriter {
         return last == null ? null : last.deadline;
     }
 
-    private AppendResult stageOrDeduplicate(NewTransaction append, int partitionId, Leader leader) {
-        List<NewEvent> events = append.events();
-        boolean hasSystemEvent = false;
-        for (int i = 0; i < events.size(); i++) { // an iterator would allocate
-            hasSystemEvent |= events.get(i).streamId().utf8()[0] == '$';
+    /** Returns true if a deadline of the partition may be due. */
+    boolean mayFire(int partitionId) {
+        return scheduler.mayFire(partitionId) || (!uncommitted.isEmpty() && scheduler.isEnabled());
+    }
+
+    /** Fires the due deadlines of the streams that an append writes or checks. */
+    void fireDue(NewTransaction append, int partitionId, Leader leader) throws IOException {
+        for (NewEvent event : append.events()) {
+            fireIfDue(partitionId, Deadline.streamOf(event.streamId()), leader);
         }
-        try {
-            if (hasSystemEvent
-                    && Erasure.isOrder(partitionId, append.partitionKey(), events.getFirst())) {
-                removeRecords(append, partitionId, leader);
-            } else if (scheduler.mayFire(partitionId)
-                    || (!uncommitted.isEmpty() && scheduler.isEnabled())) {
-                for (NewEvent event : events) {
-                    fireIfDue(partitionId, Deadline.streamOf(event.streamId()), leader);
-                }
-                for (StreamCheck check : append.checks()) {
-                    fireIfDue(partitionId, check.streamId(), leader);
-                }
-            }
-            return hasSystemEvent
-                            && events.stream()
-                                    .map(NewEvent::streamId)
-                                    .anyMatch(Deadline::isRecordStream)
-                    ? stageRecords(append, partitionId, leader)
-                    : stager.stage(append, leader);
-        } catch (ArchiveFrameFetcher.FetchPendingException _) {
-            return BucketStore.WAITS_FOR_ARCHIVE;
-        } catch (IOException e) {
-            Failure failure =
-                    e instanceof RejectedException rejected
-                            ? rejected.failure
-                            : new Failure.ReadFailed(String.valueOf(e.getMessage()));
-            // A retry still gets its first result. A full disk would not stop a tombstone.
-            return failure instanceof Failure.DiskFull
-                            && DiskReserve.isForDeletion(append.partitionKey())
-                    ? new Refused(failure)
-                    : stager.stage(append, new Leader(leader.term(), leader.nowMillis(), failure));
+        for (StreamCheck check : append.checks()) {
+            fireIfDue(partitionId, check.streamId(), leader);
         }
     }
 
@@ -207,15 +173,15 @@ final class DeadlineWriter {
     private boolean holdsOtherKind(int partitionId, StreamId id, boolean isRecord)
             throws IOException {
         if (isRecord) {
-            return readLast(partitionId, id, DeadlineStreamContents::of)
-                    == DeadlineStreamContents.ORDINARY_EVENTS;
+            return readLast(partitionId, id, DeadlineStreamContentKind::of)
+                    == DeadlineStreamContentKind.ORDINARY_EVENTS;
         }
         LastRecord last = lastRecord(partitionId, Deadline.streamOf(id));
         return last != null && !last.isRemoved;
     }
 
     /** Stages a transaction, binding its records to the versions that their streams then have. */
-    private AppendResult stageRecords(NewTransaction append, int partitionId, Leader leader)
+    AppendResult stageRecords(NewTransaction append, int partitionId, Leader leader)
             throws IOException {
         requireUnmixed(append, partitionId);
         PartitionKey key = append.partitionKey();
@@ -258,9 +224,6 @@ final class DeadlineWriter {
         Deadline deadline = Deadline.parse(record.payload());
         long version = (head == null ? -1 : head.streamVersion()) + count;
         if (count == 0 && (head == null || heads.hasExpired(partitionId, stream, head))) {
-            if (deadline != null && !scheduler.allowsAbsentStreams()) {
-                throw new RejectedException(NOT_UPGRADED);
-            }
             version = Deadline.storedVersionOfAbsent(version);
         }
         long millis = deadline == null ? NewEvent.NOW : startOf(deadline, partitionId, leader);
@@ -329,7 +292,7 @@ final class DeadlineWriter {
     /** See {@link DeadlineScheduler.Leadership#fire}. */
     boolean fire(int partitionId, long sequence, Reading now, Leader leader) {
         try {
-            PendingDeadline deadline = MappedPages.read(() -> recordAt(partitionId, sequence));
+            PendingDeadline deadline = MappedPageGuard.read(() -> recordAt(partitionId, sequence));
             LastRecord last =
                     deadline == null ? null : lastRecord(partitionId, deadline.streamId());
             return last == null
@@ -383,8 +346,8 @@ final class DeadlineWriter {
         }
         return head.streamVersion() == deadline.streamVersion()
                 && head.partitionKey().equals(deadline.partitionKey())
-                // An older release deletes a stream without removing its records.
-                && MappedPages.read(() -> {
+                // A stream that an older release deleted still has its records.
+                && MappedPageGuard.read(() -> {
                     try (FrameCursor cursor = reader.cursorOfWriter()) {
                         return reader.tombstones()
                                         .generationStart(
@@ -397,14 +360,14 @@ final class DeadlineWriter {
     /**
      * Stages tombstones for the deadline records and rejection reasons that a tombstone affects.
      */
-    private void removeRecords(NewTransaction append, int partitionId, Leader leader)
-            throws IOException {
-        Erasure cause = Erasure.parse(partitionId, 0, 0, 0, append.events().getFirst().payload());
+    void removeRecords(NewTransaction append, int partitionId, Leader leader) throws IOException {
+        Tombstone cause =
+                Tombstone.parse(partitionId, 0, 0, 0, append.events().getFirst().payload());
         if (cause == null || cause.expiry() instanceof Expiry.Prefix) {
             return;
         }
         boolean isPartialTrim = cause.expiry() != null && !cause.endsLife();
-        for (Erasure ofStream : cause.byStream()) {
+        for (Tombstone ofStream : cause.byStream()) {
             if (!isPartialTrim && Deadline.isAllowedOn(ofStream.streamId())) {
                 removeDeadlines(ofStream, append, leader);
             }
@@ -413,7 +376,7 @@ final class DeadlineWriter {
     }
 
     /** Keeps a pending deadline if only earlier events are erased. */
-    private void removeDeadlines(Erasure cause, NewTransaction append, Leader leader)
+    private void removeDeadlines(Tombstone cause, NewTransaction append, Leader leader)
             throws IOException {
         LastRecord last = lastRecord(cause.partitionId(), cause.streamId());
         if (last != null && !last.isRemoved) {
@@ -437,10 +400,10 @@ final class DeadlineWriter {
      * trims are compacted later than erasures.
      */
     private void removeReasons(
-            Erasure cause, boolean isPartialTrim, NewTransaction append, Leader leader)
+            Tombstone cause, boolean isPartialTrim, NewTransaction append, Leader leader)
             throws IOException {
         int partitionId = cause.partitionId();
-        StreamId reasons = ReasonRecord.streamOf(cause.streamId());
+        StreamId reasons = RejectionReasonRecord.streamOf(cause.streamId());
         StreamId owner = Deadline.streamOf(reasons);
         LastRecord last = lastRecord(partitionId, owner);
         if (last == null && cause.expiry() == null) {
@@ -461,7 +424,7 @@ final class DeadlineWriter {
     }
 
     /** Counts the newest reasons whose events a trim leaves, or returns {@link #ALL_REMAIN}. */
-    private int countRemainingReasons(StreamId reasons, Erasure trim) throws IOException {
+    private int countRemainingReasons(StreamId reasons, Tombstone trim) throws IOException {
         record Reason(long version, long eventVersion) {}
         long version = Long.MAX_VALUE;
         for (int count = 0; count <= MAX_KEPT_REASONS; count++) {
@@ -478,7 +441,8 @@ final class DeadlineWriter {
                                                     : new Reason(
                                                             event.streamVersion(),
                                                             Deadline.streamVersionIn(
-                                                                    EventViews.metadataOf(event))));
+                                                                    EventFieldCopier.metadataOf(
+                                                                            event))));
             if (reason == null || reason.eventVersion <= trim.lastVersion()) {
                 return reason == null ? ALL_REMAIN : count;
             }
@@ -492,21 +456,21 @@ final class DeadlineWriter {
             StreamId records,
             long lastSequence,
             int kept,
-            Erasure cause,
+            Tombstone cause,
             NewTransaction append,
             Leader leader)
             throws IOException {
         int partitionId = cause.partitionId();
         PartitionKey key =
-                ReasonRecord.isStream(records)
-                        ? ReasonRecord.keyOf(partitionId)
-                        : Erasure.keyIn(append.events().getFirst().payload());
+                RejectionReasonRecord.isStream(records)
+                        ? RejectionReasonRecord.keyOf(partitionId)
+                        : Tombstone.keyIn(append.events().getFirst().payload());
         StreamHead head = headOf(partitionId, records, key);
         if (head == null || head.streamVersion() < kept || !isValid(append, leader)) {
             return;
         }
-        Erasure removal =
-                new Erasure(
+        Tombstone removal =
+                new Tombstone(
                         partitionId,
                         /* number= */ 0,
                         /* segmentNumber= */ 0,
@@ -521,9 +485,9 @@ final class DeadlineWriter {
                                 : new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0));
         NewEvent tombstone =
                 NewEvent.of(
-                        Erasure.STREAM.toString(),
+                        Tombstone.STREAM.toString(),
                         removal.eventName(),
-                        OrderFields.write(removal, key, /* user= */ null));
+                        TombstonePayload.write(removal, key, /* user= */ null));
         Appended appended = require(stager.stage(single(append.partitionKey(), tombstone), leader));
         if (kept == 0) {
             long sequence = appended.firstPartitionSequence();
@@ -552,7 +516,8 @@ final class DeadlineWriter {
                 partitionId,
                 Deadline.recordStreamOf(stream),
                 event ->
-                        DeadlineStreamContents.of(event) == DeadlineStreamContents.ORDINARY_EVENTS
+                        DeadlineStreamContentKind.of(event)
+                                        == DeadlineStreamContentKind.ORDINARY_EVENTS
                                 ? null
                                 : new LastRecord(
                                         partitionId,
@@ -575,7 +540,7 @@ final class DeadlineWriter {
             Function<EventView, @Nullable T> converter)
             throws IOException {
         StreamKey key = StreamKey.of(records, partitionId);
-        return MappedPages.read(() -> {
+        return MappedPageGuard.read(() -> {
             FoundEvent found = new FoundEvent();
             long version = reader.lastVersionUpTo(key, maxVersion, found);
             try (FrameCursor cursor = reader.cursorOfWriter()) {

@@ -1,12 +1,12 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.event.internal.Deadline;
-import io.sierra.protocol.event.internal.ReasonRecord;
+import io.sierra.protocol.event.Deadline;
+import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.SnapshotStreamNaming;
+import io.sierra.storage.erase.SnapshotStreamNaming;
+import io.sierra.storage.erase.Tombstone;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,17 +56,17 @@ final class EraseStatusReporter {
     }
 
     private void countAll() {
-        List<Erasure> all;
+        List<Tombstone> all;
         synchronized (waiting) { // so that no tombstone moves to the heap in between
             count = waiting.excess().queued();
             oldestNanos = waiting.excess().oldestQueuedNanos();
             all = waiting.all();
         }
         boolean isBlocked = problem != null || waiting.blockReasonOf(all) != null;
-        Set<StreamId> streams = all.stream().map(Erasure::streamId).collect(Collectors.toSet());
+        Set<StreamId> streams = all.stream().map(Tombstone::streamId).collect(Collectors.toSet());
         countMatching(all, tombstone -> isBlocked || !isCleanup(tombstone, streams));
         if (count == 0) { // a reason can be in a later segment than the events
-            countMatching(all, tombstone -> ReasonRecord.isStream(tombstone.streamId()));
+            countMatching(all, tombstone -> RejectionReasonRecord.isStream(tombstone.streamId()));
         }
     }
 
@@ -102,18 +102,18 @@ final class EraseStatusReporter {
         }
     }
 
-    private void countMatching(List<Erasure> tombstones, Predicate<Erasure> filter) {
-        List<Erasure> matching = tombstones.stream().filter(filter).toList();
+    private void countMatching(List<Tombstone> tombstones, Predicate<Tombstone> filter) {
+        List<Tombstone> matching = tombstones.stream().filter(filter).toList();
         matching.forEach(this::count);
         blockReason = waiting.blockReasonOf(matching);
     }
 
-    private void countQueued(Erasure tombstone) {
+    private void countQueued(Tombstone tombstone) {
         hasQueued = true;
         count(tombstone);
     }
 
-    private void count(Erasure tombstone) {
+    private void count(Tombstone tombstone) {
         count++;
         oldestNanos = Math.min(oldestNanos, tombstone.timeNanos());
     }
@@ -121,19 +121,19 @@ final class EraseStatusReporter {
     /** Returns the streams that hold a stream's rejection reasons and deadlines. */
     private static List<StreamId> recordStreamsOf(StreamId stream) {
         return Deadline.isAllowedOn(stream)
-                ? List.of(ReasonRecord.streamOf(stream), Deadline.recordStreamOf(stream))
-                : List.of(ReasonRecord.streamOf(stream));
+                ? List.of(RejectionReasonRecord.streamOf(stream), Deadline.recordStreamOf(stream))
+                : List.of(RejectionReasonRecord.streamOf(stream));
     }
 
     /** The removal of a stream's deadline records counts as part of that stream's tombstone. */
-    private static boolean isCleanup(Erasure tombstone, Set<StreamId> pending) {
+    private static boolean isCleanup(Tombstone tombstone, Set<StreamId> pending) {
         StreamId stream = tombstone.streamId();
         if (tombstone.expiry() instanceof Expiry.Prefix prefix) {
             return SystemStreamKind.of(prefix.prefix()) != null;
         }
         return switch (SystemStreamKind.of(stream.utf8(), stream.lengthBytes())) {
             case DEADLINE ->
-                    ReasonRecord.isStream(stream)
+                    RejectionReasonRecord.isStream(stream)
                             || (Deadline.isRecordStream(stream)
                                     && pending.contains(Deadline.streamOf(stream)));
             case GROUP, PROCESSOR, PENDING -> tombstone.expiry() != null;

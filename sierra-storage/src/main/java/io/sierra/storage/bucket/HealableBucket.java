@@ -1,16 +1,12 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
-import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.catalogue.Catalogue;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
-import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -22,9 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The access that healing has to an open bucket, until the bucket is reopened. Thread-safe. */
-@Internal
+/**
+ * Exposes the files, indexes and partition state of an open bucket to healing (repair from other
+ * replicas), cloning and the scrub. Valid until the bucket is reopened. Thread-safe.
+ */
 public final class HealableBucket {
+    /** Starts the names of the files that healing writes to a bucket's directory. */
+    public static final String TEMPORARY_PREFIX = "healing-";
+
     private static final Logger LOG = LoggerFactory.getLogger(HealableBucket.class);
 
     private final Bucket bucket;
@@ -52,6 +53,16 @@ public final class HealableBucket {
                 : null;
     }
 
+    /** Deletes the copies of an interrupted healing, which a single server would never resume. */
+    static void deleteLeftovers(Device device, int bucketId) throws IOException {
+        String directory = SegmentId.bucketDirectory(bucketId);
+        for (String name : device.list(directory)) {
+            if (name.startsWith(TEMPORARY_PREFIX)) {
+                device.delete(directory + "/" + name);
+            }
+        }
+    }
+
     public BucketStore store() {
         return store;
     }
@@ -66,7 +77,7 @@ public final class HealableBucket {
 
     /** Returns true if the bucket's directory is missing, so that its segments are only stubs. */
     public boolean isPlaceholder() {
-        return device() instanceof MissingBucketDevice;
+        return device() instanceof MissingBucketPlaceholderDevice;
     }
 
     public BucketIndex index() {
@@ -97,9 +108,9 @@ public final class HealableBucket {
     public void takeOffline(Collection<Integer> partitionIds, String reason) throws IOException {
         for (int id : partitionIds) {
             log(id).suspend(reason);
-            recovered.notes().add(id, reason);
+            recovered.corruptionRecord().add(id, reason);
         }
-        recovered.notes().save();
+        recovered.corruptionRecord().save();
     }
 
     private PartitionLog log(int partitionId) {
@@ -109,7 +120,7 @@ public final class HealableBucket {
     // ---- Tombstones
 
     /** Returns the committed tombstones that compaction has not applied, or has just applied. */
-    public Erasures pendingTombstones() {
+    public TombstoneSet pendingTombstones() {
         return store.compactor().waiting().confirmed();
     }
 
@@ -127,9 +138,9 @@ public final class HealableBucket {
                 store.compactor().waiting().firstPendingNumber(partitionId));
     }
 
-    /** See {@link TombstoneLookup#isLastVersion}. */
+    /** See {@link TombstonedEventLocator#isLastVersion}. */
     public boolean isLastVersion(LostEntries.Versions version) throws IOException {
-        return new TombstoneLookup(index(), store::damageOf)
+        return new TombstonedEventLocator(index(), store::damageOf)
                 .isLastVersion(version.keyHigh(), version.keyLow(), version.firstVersion());
     }
 
@@ -149,11 +160,11 @@ public final class HealableBucket {
         }
     }
 
-    public DurableEnd durableEnd() {
+    public SyncedLogPosition durableEnd() {
         return store.writer().durableEnd();
     }
 
-    public void setRollPolicy(RollPolicy policy) {
+    public void setRollPolicy(SegmentRollPolicy policy) {
         store.writer().setRollPolicy(policy);
     }
 
@@ -186,7 +197,7 @@ public final class HealableBucket {
     }
 
     /** Returns a segment's checkpoint, or null if the checkpoint is corrupt or missing. */
-    public @Nullable List<Checkpoint.Position> checkpointOf(int number) throws IOException {
+    public @Nullable List<SegmentCheckpoint.Position> checkpointOf(int number) throws IOException {
         try {
             return isMissing(number)
                     ? null
@@ -199,13 +210,13 @@ public final class HealableBucket {
     /** Returns true if this many bytes can be written without the disk's reserve. */
     public boolean hasSpace(long lengthBytes) throws IOException {
         var _ = store.bulkWrites().decide(lengthBytes); // starts to free space, if space is short
-        return SegmentAllocator.hasSpace(device(), lengthBytes + SegmentAllocator.STEP_BYTES);
+        return SegmentPreallocator.hasSpace(device(), lengthBytes + SegmentPreallocator.STEP_BYTES);
     }
 
     /** Keeps compaction, compression and cold storage away from a segment during the work. */
     public void withLock(int number, BooleanSupplier isCancelled, LockedWork work)
             throws IOException {
-        try (BucketArchive.SegmentLock _ = store.archive().lockSegment(number, isCancelled)) {
+        try (BucketArchiver.SegmentLock _ = store.archive().lockSegment(number, isCancelled)) {
             work.run();
         }
     }
@@ -234,8 +245,8 @@ public final class HealableBucket {
     }
 
     /** Asks the bucket thread to reopen the bucket. */
-    public BucketReopening requestReopening(BucketReopening.Changes changes) {
-        BucketReopening reopening = new BucketReopening(bucket, store, changes);
+    public BucketReopener requestReopening(BucketReopener.Changes changes) {
+        BucketReopener reopening = new BucketReopener(bucket, store, changes);
         bucket.request(reopening);
         return reopening;
     }

@@ -1,13 +1,12 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
-import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.NavigableSet;
@@ -28,13 +27,14 @@ final class LastSegmentFinder {
 
     private final BucketFiles files;
     private final int bucketId;
-    private final DamageNotes notes;
+    private final CorruptionRecord corruptionRecord;
 
     /** Largest offset at which the first frame after a checkpoint can begin. */
     private final long headEnd;
 
-    LastSegmentFinder(BucketFiles files, int bucketId, int partitions, DamageNotes notes) {
-        this.notes = notes;
+    LastSegmentFinder(
+            BucketFiles files, int bucketId, int partitions, CorruptionRecord corruptionRecord) {
+        this.corruptionRecord = corruptionRecord;
         this.files = files;
         this.bucketId = bucketId;
         this.headEnd = SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(partitions);
@@ -47,7 +47,7 @@ final class LastSegmentFinder {
      * @throws IOException if the last segment cannot be determined
      */
     int find() throws IOException {
-        if (files.device() instanceof MissingBucketDevice) {
+        if (files.device() instanceof MissingBucketPlaceholderDevice) {
             return 0;
         }
         NavigableSet<Integer> numbers = numbers();
@@ -100,7 +100,7 @@ final class LastSegmentFinder {
 
     private boolean isIndexed(int segmentNumber) throws IOException {
         return segmentNumber >= 0
-                && IndexFiles.exist(
+                && OfflineIndexFileManager.exist(
                         files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
@@ -108,9 +108,9 @@ final class LastSegmentFinder {
         if (!hasHeader(segment)) {
             return false;
         }
-        try (FrameSearch search = files.openForLookup(segment)) {
+        try (ValidFrameFinder search = files.openForLookup(segment)) {
             return search.hasBegun(headEnd)
-                    || notes.unreadOffset(segment.segmentNumber()) >= 0
+                    || corruptionRecord.unreadOffset(segment.segmentNumber()) >= 0
                     || isOfAnotherStore(segment);
         }
     }
@@ -168,7 +168,7 @@ final class LastSegmentFinder {
             files.device().create(path).close();
             state = "was missing";
         }
-        if (files.device() instanceof MissingBucketDevice missing) {
+        if (files.device() instanceof MissingBucketPlaceholderDevice missing) {
             return missing.describeLoss();
         }
         return "%s %s: the index of the previous segment shows that this segment existed, and its contents are unknown"

@@ -1,25 +1,25 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.index.RecoveryBookmarkFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.log.LogWalk;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
-import io.sierra.storage.segment.Interruption;
+import io.sierra.storage.segment.LogEndReason;
+import io.sierra.storage.segment.RecoveryBookmark;
 import io.sierra.storage.segment.ReplicaState;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,9 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays a bucket's last segment from its last {@link Bookmark}, distinguishes corruption from a
- * torn tail (see {@link Interruption}), and makes the surviving frames durable. A partition that
- * has or may have lost entries (see {@link LogWalk}) goes offline.
+ * Recovers a bucket's last segment at startup. It replays the segment from the last saved resume
+ * point ({@link RecoveryBookmark}), distinguishes corruption from a write that a crash interrupted
+ * (see {@link LogEndReason}), and makes the surviving frames durable. A partition that has or may
+ * have lost entries (see {@link LogWalk}) goes offline.
  */
 final class LastSegmentRecovery implements LogWalk.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(LastSegmentRecovery.class);
@@ -48,7 +49,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
 
     private final Map<Integer, PartitionLog> logs;
     private final IndexRecovery indexes;
-    private final DamageNotes notes;
+    private final CorruptionRecord corruptionRecord;
     private final List<String> findings;
     private final LogWalk walk = new LogWalk(List.of(), this);
 
@@ -88,7 +89,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
             SegmentId segment,
             Map<Integer, PartitionLog> logs,
             IndexRecovery indexes,
-            DamageNotes notes,
+            CorruptionRecord corruptionRecord,
             List<String> findings) {
         this.files = files;
         this.segment = segment;
@@ -96,7 +97,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         this.logs = logs;
         this.indexes = indexes;
         this.index = indexes.beginOpenPart();
-        this.notes = notes;
+        this.corruptionRecord = corruptionRecord;
         this.findings = findings;
     }
 
@@ -119,17 +120,18 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     long recover(LastSegmentFinder lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
             String loss = lastSegment.describeLoss(segment);
-            onDamage(DamagedRange.atHead(segment, loss));
+            onDamage(CorruptRange.atHead(segment, loss));
             failAll(loss);
             return files.segmentSizeBytes();
         }
         long end;
         DeviceFile file = files.device().open(segment.dataFile());
-        try (FrameSearch search = FrameSearch.inQuietFile(segment, file)) {
-            search.expectLossFrom(notes.unreadOffset(segment.segmentNumber()));
+        try (ValidFrameFinder search = ValidFrameFinder.inQuietFile(segment, file)) {
+            search.expectLossFrom(corruptionRecord.unreadOffset(segment.segmentNumber()));
             String bucketDirectory = SegmentId.bucketDirectory(segment.bucketId());
             long provenEnd =
-                    new Bookmarks(files.device(), bucketDirectory, segment.segmentNumber())
+                    new RecoveryBookmarkFiles(
+                                    files.device(), bucketDirectory, segment.segmentNumber())
                             .provenEnd();
             search.expectFramesUpTo(provenEnd);
             boolean readsBeforeBookmark = index.part().startOffset() < provenEnd;
@@ -164,10 +166,10 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         for (PartitionLog log : logs.values()) {
             String damage = log.damage();
             if (damage != null) {
-                notes.add(log.partitionId(), damage);
+                corruptionRecord.add(log.partitionId(), damage);
             }
         }
-        if (!notes.saveIfPossible()) {
+        if (!corruptionRecord.saveIfPossible()) {
             indexes.forgetLaterParts();
         }
     }
@@ -176,16 +178,18 @@ final class LastSegmentRecovery implements LogWalk.Listener {
      * Persists corruption that only a read error distinguishes from a torn tail. Recovery on a copy
      * of the disk would get no read error, and would truncate the log.
      */
-    private void persistUnreadableOffset(FrameSearch search) throws IOException {
+    private void persistUnreadableOffset(ValidFrameFinder search) throws IOException {
         boolean isUnread =
                 lastCorruption >= 0
                         && lastCorruption >= notedDurableEnd // else a later frame proves the loss
                         && (search.isLossKnownAt(lastCorruption)
                                 || search.window().problemIn(lastCorruption, Long.MAX_VALUE)
                                         != null);
-        notes.setUnread(
-                isUnread ? new DamageNotes.Unread(segment.segmentNumber(), lastCorruption) : null);
-        notes.saveIfPossible();
+        corruptionRecord.setUnread(
+                isUnread
+                        ? new CorruptionRecord.Unread(segment.segmentNumber(), lastCorruption)
+                        : null);
+        corruptionRecord.saveIfPossible();
     }
 
     /**
@@ -245,7 +249,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         }
     }
 
-    private void checkHead(FrameSearch search) throws IOException {
+    private void checkHead(ValidFrameFinder search) throws IOException {
         try {
             SegmentHeader.read(files.device(), segment, files.storeId());
             if (search.checkpoint() == null) {
@@ -261,10 +265,10 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /** Applies all entries and returns the offset at which the log continues. */
-    private long readFrames(FrameSearch search) throws IOException {
+    private long readFrames(ValidFrameFinder search) throws IOException {
         logs.values().forEach(log -> log.registerWith(walk));
         FrameWalk frames = FrameWalk.ofNewest(search);
-        Bookmark from = index.part().from();
+        RecoveryBookmark from = index.part().from();
         if (from != null) {
             from.replicas().forEach(this::restore);
             notedDurableEnd = from.fileOffset();
@@ -334,12 +338,12 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     @Override
-    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+    public void onConfirmed(int partitionId, UncommittedEntry entry) {
         entry.addTo(index, partitionId);
     }
 
     @Override
-    public void onDamage(DamagedRange damage) {
+    public void onDamage(CorruptRange damage) {
         lastCorruption = damage.start();
         LOG.error("corruption detected: {}", damage.problem());
         findings.add("corruption detected: " + damage.problem());
@@ -379,7 +383,8 @@ final class LastSegmentRecovery implements LogWalk.Listener {
      * cache. That is safe, because the allocator syncs zeros ahead of the writer, and stale bytes
      * beyond that are again a torn tail.
      */
-    private static void zeroTail(DeviceFile file, FrameSearch search, long end) throws IOException {
+    private static void zeroTail(DeviceFile file, ValidFrameFinder search, long end)
+            throws IOException {
         ByteBuffer zeros = ByteBuffer.allocateDirect(FileWindow.BLOCK_BYTES);
         long length = file.size();
         long offset = search.skipZeros(end);

@@ -2,8 +2,8 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.FrameLayout;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class LogEntryReader implements AutoCloseable {
     private final int bucketId;
     private final BucketFiles files;
     private final ArchiveFrameFetcher archive;
-    private final HistoryThread thread;
+    private final ReplicaCatchUpExecutor thread;
     private final long stepBytes;
     private final SegmentLocator locator;
     private final IntFunction<PartitionLog> logs;
@@ -70,7 +70,7 @@ final class LogEntryReader implements AutoCloseable {
             BucketFiles files,
             IntFunction<PartitionLog> logs,
             ArchiveFrameFetcher archive,
-            HistoryThread thread) {
+            ReplicaCatchUpExecutor thread) {
         this.logs = logs;
         this.bucketId = bucketId;
         this.files = files;
@@ -105,7 +105,7 @@ final class LogEntryReader implements AutoCloseable {
                 startScan(segment, endOf(segment, writtenEnd));
             }
             return false;
-        } catch (UnreachableException _) {
+        } catch (StorageUnavailableException _) {
             return false;
         } catch (IOException e) {
             LOG.debug("failed to locate log entry {} of partition {}", logIndex, partitionId, e);
@@ -136,7 +136,7 @@ final class LogEntryReader implements AutoCloseable {
         fetch = null;
         boolean isForThis = last.partitionId == partitionId && last.logIndex == logIndex;
         if (last.result.isCompletedExceptionally()) {
-            if (!(last.result.exceptionNow() instanceof UnreachableException outage)) {
+            if (!(last.result.exceptionNow() instanceof StorageUnavailableException outage)) {
                 return isForThis; // read() reports the error
             }
             if (!hasWarned) {
@@ -265,7 +265,8 @@ final class LogEntryReader implements AutoCloseable {
      *
      * @param lastSegment number of the open segment
      * @param writtenEnd end of the frames in the open segment
-     * @throws UnreachableException if cold storage has become unavailable since {@link #isLocated}
+     * @throws StorageUnavailableException if cold storage has become unavailable since {@link
+     *     #isLocated}
      */
     List<EncodedEntry> read(
             int partitionId, long logIndex, int maxBytes, int lastSegment, long writtenEnd)
@@ -283,7 +284,7 @@ final class LogEntryReader implements AutoCloseable {
             }
             // Handles stay stale after a remount. A new scan distinguishes that from corruption.
             evict(segment);
-            throw new UnreachableException(String.valueOf(e.getMessage()));
+            throw new StorageUnavailableException(String.valueOf(e.getMessage()));
         }
     }
 

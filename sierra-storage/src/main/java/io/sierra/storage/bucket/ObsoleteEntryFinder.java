@@ -1,14 +1,14 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.log.Gap;
 import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.PartitionLogGap;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
     }
 
     /** Scans a segment for obsolete entries, and closes {@code search}. */
-    static Result in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
+    static Result in(ValidFrameFinder search, SegmentEnd end, Collection<Integer> partitionIds)
             throws IOException {
         ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
         LogWalk walk = new LogWalk(partitionIds, entries);
@@ -75,18 +75,18 @@ final class ObsoleteEntryFinder implements LogWalk.Listener {
     }
 
     @Override
-    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+    public void onConfirmed(int partitionId, UncommittedEntry entry) {
         offsetsOf(partitionId).remove(entry.fileOffset());
     }
 
     @Override
-    public void onGap(Gap gap) {
+    public void onGap(PartitionLogGap gap) {
         offsetsOf(gap.partitionId()).clear(); // after a gap, no entry is provably obsolete
         withGaps.add(gap.partitionId());
     }
 
     @Override
-    public void onDamage(DamagedRange damage) {
+    public void onDamage(CorruptRange damage) {
         hasDamage = true;
     }
 

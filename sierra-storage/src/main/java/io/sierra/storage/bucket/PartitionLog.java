@@ -1,17 +1,17 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.FractionalTime;
+import io.sierra.protocol.event.SubMillisecondTimestamp;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.log.LogFollower;
 import io.sierra.storage.log.LogWalk;
-import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.log.PartitionLogTracker;
+import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.read.Watermark;
-import io.sierra.storage.segment.Bookmark;
-import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.RecoveryBookmark;
 import io.sierra.storage.segment.ReplicaState;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class PartitionLog {
     private final IntConsumer onFailure;
     private Watermark watermark = new Watermark();
-    private final LogFollower<UnconfirmedEntry> entries;
-    private final ConfigurationHistory configurations = new ConfigurationHistory();
+    private final PartitionLogTracker<UncommittedEntry> entries;
+    private final ReplicaConfigurationHistory configurations = new ReplicaConfigurationHistory();
 
     /** The lost runs that were read or written since startup: first index to last index. */
     private final NavigableMap<Long, Long> lostRuns = new TreeMap<>();
@@ -70,12 +70,12 @@ final class PartitionLog {
 
     PartitionLog(int partitionId, boolean isReplica, IntConsumer onFailure) {
         this.isReplica = isReplica;
-        this.entries = new LogFollower<>(partitionId);
+        this.entries = new PartitionLogTracker<>(partitionId);
         this.onFailure = onFailure;
     }
 
     /** Returns the committed position of each non-empty log. */
-    static List<Checkpoint.Position> positions(Collection<PartitionLog> logs) {
+    static List<SegmentCheckpoint.Position> positions(Collection<PartitionLog> logs) {
         return logs.stream()
                 .filter(log -> !log.isEmpty())
                 .map(PartitionLog::confirmedPosition)
@@ -88,14 +88,14 @@ final class PartitionLog {
     }
 
     /** Captures the state of the logs at a file offset, so that recovery can start there. */
-    static Bookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
-        return new Bookmark(
+    static RecoveryBookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
+        return new RecoveryBookmark(
                 fileOffset,
                 positions(logs),
                 replicaStates(logs),
                 logs.stream()
                         .flatMap(log -> log.unconfirmed().stream())
-                        .map(UnconfirmedEntry::fileOffset)
+                        .map(UncommittedEntry::fileOffset)
                         .toList());
     }
 
@@ -181,7 +181,7 @@ final class PartitionLog {
     }
 
     /** Returns the committed position, for the checkpoint of a new segment. */
-    Checkpoint.Position confirmedPosition() {
+    SegmentCheckpoint.Position confirmedPosition() {
         return entries.confirmedPosition(hasUnknownEnd());
     }
 
@@ -191,7 +191,7 @@ final class PartitionLog {
     }
 
     /** Appends an entry for which {@link #misfitOf} returned null. */
-    void append(UnconfirmedEntry entry, int entryDigest) {
+    void append(UncommittedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
         assert entry.firstSequence() >= watermark.end()
                 : "an append must not replace events below the watermark";
@@ -203,7 +203,7 @@ final class PartitionLog {
     void onReplicated(FrameReader entry) {
         entry.rewindEvents();
         while (entry.kind().hasEvents() && entry.nextEvent()) {
-            if (FractionalTime.isAssigned(entry.timestampNanos())) {
+            if (SubMillisecondTimestamp.isAssigned(entry.timestampNanos())) {
                 replicatedNanos = entry.timestampNanos();
                 break;
             }
@@ -229,7 +229,7 @@ final class PartitionLog {
                 : "a truncation must not drop events below the watermark";
     }
 
-    ConfigurationHistory configurations() {
+    ReplicaConfigurationHistory configurations() {
         return configurations;
     }
 
@@ -300,11 +300,11 @@ final class PartitionLog {
     }
 
     /** Returns the position after an entry that is uncommitted, or is the last committed entry. */
-    Checkpoint.Position positionAfter(long logIndex) {
+    SegmentCheckpoint.Position positionAfter(long logIndex) {
         long term = confirmedPosition().lastTerm();
-        for (UnconfirmedEntry next : unconfirmed()) {
+        for (UncommittedEntry next : unconfirmed()) {
             if (next.logIndex() == logIndex + 1) {
-                return new Checkpoint.Position(
+                return new SegmentCheckpoint.Position(
                         partitionId(),
                         next.chain(),
                         logIndex,
@@ -346,22 +346,22 @@ final class PartitionLog {
     }
 
     /** Returns the uncommitted entries in log order. */
-    List<UnconfirmedEntry> unconfirmed() {
+    List<UncommittedEntry> unconfirmed() {
         return entries.unconfirmed();
     }
 
     /** Returns the total frame length of the uncommitted entries. Takes linear time. */
     long uncommittedBytes() {
-        return unconfirmed().stream().mapToLong(UnconfirmedEntry::lengthBytes).sum();
+        return unconfirmed().stream().mapToLong(UncommittedEntry::lengthBytes).sum();
     }
 
     /** Updates an uncommitted entry's location after its frame was copied to a new segment. */
-    void move(UnconfirmedEntry entry, int segmentNumber, long fileOffset) {
+    void move(UncommittedEntry entry, int segmentNumber, long fileOffset) {
         entries.replace(entry, entry.at(segmentNumber, fileOffset));
     }
 
     /** Commits the entries up to and including the index, and makes their events visible. */
-    void confirmUpTo(long logIndex, Consumer<UnconfirmedEntry> index) {
+    void confirmUpTo(long logIndex, Consumer<UncommittedEntry> index) {
         entries.confirmUpTo(logIndex, index);
         configurations.confirmUpTo(confirmedLogIndex());
         publish();

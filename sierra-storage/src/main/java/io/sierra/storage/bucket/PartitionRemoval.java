@@ -1,11 +1,9 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.io.DescriptorRetry;
+import io.sierra.storage.io.FileDescriptorExhaustionBackoff;
 import java.io.IOException;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,11 +13,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Removes the logs of some partitions from an open bucket. A background thread writes a {@link
- * StagedBucket} in rounds, each of which copies what the previous round has missed. The bucket
+ * StagedBucketCopy} in rounds, each of which copies what the previous round has missed. The bucket
  * thread copies the small remainder, and swaps the files. Tombstones are not compacted meanwhile,
  * because the copy would bring their events back.
  */
-@Internal
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class PartitionRemoval {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionRemoval.class);
@@ -44,8 +41,8 @@ public final class PartitionRemoval {
     private final BucketFiles files;
     private final IndexOptions options;
     private final Set<Integer> removed;
-    private final BucketSwap swap;
-    private final StagedBucket staged;
+    private final BucketDirectorySwap swap;
+    private final StagedBucketCopy staged;
     private final BackgroundTask task;
     private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.CAUGHT_UP);
 
@@ -61,8 +58,8 @@ public final class PartitionRemoval {
         this.files = recovered.files();
         this.options = options;
         this.removed = new TreeSet<>(removed);
-        this.swap = new BucketSwap(files.device(), bucket.bucketId());
-        this.staged = new StagedBucket(swap, files, recovered.logs().keySet(), removed);
+        this.swap = new BucketDirectorySwap(files.device(), bucket.bucketId());
+        this.staged = new StagedBucketCopy(swap, files, recovered.logs().keySet(), removed);
         this.target = bucket.store().status();
         this.task =
                 new BackgroundTask(
@@ -176,7 +173,7 @@ public final class PartitionRemoval {
             while (hasMore) {
                 hasMore = copyNext(/* isUrgent= */ true);
             }
-            EraseNotes.read(files.device(), bucket.bucketId()).remove(removed);
+            CompactionCheckpoint.read(files.device(), bucket.bucketId()).remove(removed);
             files.device().requireLock();
             swap.commit();
         } catch (IOException | RuntimeException e) {
@@ -206,7 +203,7 @@ public final class PartitionRemoval {
     }
 
     private void reopen() throws IOException {
-        DescriptorRetry retry = new DescriptorRetry();
+        FileDescriptorExhaustionBackoff retry = new FileDescriptorExhaustionBackoff();
         while (true) {
             try {
                 swap.complete();

@@ -1,8 +1,8 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.Tombstone;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the tombstone's own partition sequence, or {@link #NO_SEQUENCE}
  * @param dueMillis when compaction may apply the tombstone, or {@link #APPLIED}
  */
-record PendingTombstone(Erasure tombstone, long sequence, long dueMillis) {
+record PendingTombstone(Tombstone tombstone, long sequence, long dueMillis) {
     /** The sequence of a tombstone that applies to all reads, whatever their watermark. */
     static final long NO_SEQUENCE = -1;
 
@@ -29,7 +29,7 @@ record PendingTombstone(Erasure tombstone, long sequence, long dueMillis) {
     private static final int TRIM = 1;
     private static final int PREFIX = 2;
 
-    static PendingTombstone applied(Erasure tombstone) {
+    static PendingTombstone applied(Tombstone tombstone) {
         return new PendingTombstone(tombstone, NO_SEQUENCE, APPLIED);
     }
 
@@ -37,7 +37,9 @@ record PendingTombstone(Erasure tombstone, long sequence, long dueMillis) {
         return dueMillis == APPLIED;
     }
 
-    /** Encodes this tombstone for a {@link ScratchSpace}, so only this process reads the bytes. */
+    /**
+     * Encodes this tombstone for a {@link OffHeapRecordList}, so only this process reads the bytes.
+     */
     byte[] encode() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
@@ -77,8 +79,8 @@ record PendingTombstone(Erasure tombstone, long sequence, long dueMillis) {
 
     static PendingTombstone decode(byte[] bytes) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-        Erasure tombstone =
-                new Erasure(
+        Tombstone tombstone =
+                new Tombstone(
                         /* partitionId= */ in.readInt(),
                         /* number= */ in.readLong(),
                         /* segmentNumber= */ in.readInt(),

@@ -1,10 +1,10 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.Features;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.resources.TombstoneHeapBudget;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * ids. Expiries start at most one batch per delay, unless they are many or the disk is full.
  *
  * <p>A batch takes only tombstones from the heap. While the heap is full, new tombstones queue up
- * in {@link ExcessTombstones}, and applied tombstones spend their grace period there.
+ * in {@link TombstoneOverflowQueue}, and applied tombstones spend their grace period there.
  */
 final class PendingTombstones {
     /** Maximum number of one bucket's tombstones in the heap, however large the heap is. */
@@ -76,12 +76,12 @@ final class PendingTombstones {
     static final long AHEAD_OF_LOG = 1L << (NUMBER_BITS - 1);
 
     /** What readers apply: committed tombstones, and uncommitted erasures found at startup. */
-    private final Erasures hidden;
+    private final TombstoneSet hidden;
 
-    private final Erasures confirmed;
-    private final ExcessTombstones excess;
+    private final TombstoneSet confirmed;
+    private final TombstoneOverflowQueue excess;
     private final long delayMillis;
-    private final TombstoneBudget budget;
+    private final TombstoneHeapBudget budget;
     private final int bucketId;
 
     /** Approximate heap usage of the tombstones in {@link #confirmed}. */
@@ -122,15 +122,15 @@ final class PendingTombstones {
     /** True if tombstones have come from {@link #excess} since the last batch began. */
     private boolean hasLoadedExcess;
 
-    private record AppliedEntry(Erasure tombstone, long millis) {}
+    private record AppliedEntry(Tombstone tombstone, long millis) {}
 
     /** Creates an empty tracker, which adds {@code excess} to both sets. */
     PendingTombstones(
-            Erasures hidden,
-            Erasures confirmed,
-            ExcessTombstones excess,
+            TombstoneSet hidden,
+            TombstoneSet confirmed,
+            TombstoneOverflowQueue excess,
             long delayMillis,
-            TombstoneBudget budget,
+            TombstoneHeapBudget budget,
             int bucketId) {
         this.budget = budget;
         this.bucketId = bucketId;
@@ -149,7 +149,7 @@ final class PendingTombstones {
      *
      * @param sequence see {@link PendingTombstone#sequence}
      */
-    synchronized void add(Erasure tombstone, long sequence, long nowMillis) {
+    synchronized void add(Tombstone tombstone, long sequence, long nowMillis) {
         // The tombstone's timestamp may come from a clock that was years ahead.
         long sinceMillis =
                 Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
@@ -173,7 +173,7 @@ final class PendingTombstones {
     }
 
     private void addToHeap(PendingTombstone pending) {
-        Erasure tombstone = pending.tombstone();
+        Tombstone tombstone = pending.tombstone();
         if (pending.sequence() != PendingTombstone.NO_SEQUENCE) {
             hidden.notePosition(tombstone, pending.sequence());
         }
@@ -195,12 +195,12 @@ final class PendingTombstones {
         return excess.queued() > 0;
     }
 
-    ExcessTombstones excess() {
+    TombstoneOverflowQueue excess() {
         return excess;
     }
 
     /** Records that the files hold nothing that a tombstone covers. */
-    void noteApplied(Erasure tombstone) {
+    void noteApplied(Tombstone tombstone) {
         if (tombstone.number() < AHEAD_OF_LOG) {
             appliedEnds.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
         }
@@ -211,7 +211,7 @@ final class PendingTombstones {
         budget.set(bucketId, heldBytes);
     }
 
-    private static long bytesOf(Erasure tombstone) {
+    private static long bytesOf(Tombstone tombstone) {
         long bytes = (long) TOMBSTONE_BYTES + tombstone.streamId().lengthBytes();
         return switch (tombstone.expiry()) {
             case null -> bytes;
@@ -225,7 +225,7 @@ final class PendingTombstones {
         };
     }
 
-    private static long keyOf(Erasure tombstone) {
+    private static long keyOf(Tombstone tombstone) {
         return (long) tombstone.partitionId() << NUMBER_BITS | tombstone.number();
     }
 
@@ -245,7 +245,7 @@ final class PendingTombstones {
 
     /** Returns true if another tombstone that needs this feature stays within its limit. */
     boolean hasSpace(String feature) {
-        return !hasReached(feature.equals(Features.EXPIRED) ? EXPIRY_PERCENT : 100);
+        return !hasReached(feature.equals(FormatFeatures.EXPIRED) ? EXPIRY_PERCENT : 100);
     }
 
     /** Returns true if this percentage of the bucket's limit or of the store's budget is used. */
@@ -312,7 +312,7 @@ final class PendingTombstones {
     }
 
     /** Selects the next batch. The batch is empty unless {@link #onDurable} was called first. */
-    synchronized List<Erasure> nextBatch(long nowMillis, boolean isUrgent) {
+    synchronized List<Tombstone> nextBatch(long nowMillis, boolean isUrgent) {
         isSelected = false;
         if (!mayStart.getAsBoolean()) {
             return List.of();
@@ -349,20 +349,20 @@ final class PendingTombstones {
 
     /**
      * Returns, by partition, the number below which all tombstones are applied once the given
-     * tombstones are. {@link EraseNotes} stores only that number, so startup loads later
+     * tombstones are. {@link CompactionCheckpoint} stores only that number, so startup loads later
      * tombstones.
      */
-    synchronized Map<Integer, Long> appliedEndsAfter(List<Erasure> carriedOut) {
+    synchronized Map<Integer, Long> appliedEndsAfter(List<Tombstone> carriedOut) {
         Map<Integer, Long> ends = new HashMap<>(appliedEnds);
         Set<Long> ended = new HashSet<>();
-        for (Erasure tombstone : carriedOut) {
+        for (Tombstone tombstone : carriedOut) {
             ended.add(keyOf(tombstone));
             if (tombstone.number() < AHEAD_OF_LOG) {
                 ends.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
             }
         }
         for (PendingTombstone pending : waiting.values()) {
-            Erasure tombstone = pending.tombstone();
+            Tombstone tombstone = pending.tombstone();
             if (!ended.contains(keyOf(tombstone))) {
                 ends.computeIfPresent(
                         tombstone.partitionId(), (_, end) -> Math.min(end, tombstone.number()));
@@ -378,14 +378,14 @@ final class PendingTombstones {
     synchronized long firstPendingNumber(int partitionId) {
         return all().stream()
                 .filter(tombstone -> tombstone.partitionId() == partitionId)
-                .mapToLong(Erasure::number)
+                .mapToLong(Tombstone::number)
                 .reduce(excess.firstQueuedNumber(partitionId), Math::min);
     }
 
     /** Returns the time of the oldest pending tombstone, or {@link Long#MAX_VALUE}. */
     synchronized long oldestNanos() {
         return all().stream()
-                .mapToLong(Erasure::timeNanos)
+                .mapToLong(Tombstone::timeNanos)
                 .reduce(excess.oldestQueuedNanos(), Math::min);
     }
 
@@ -395,24 +395,24 @@ final class PendingTombstones {
     }
 
     /** Returns the committed tombstones that are in effect. */
-    Erasures confirmed() {
+    TombstoneSet confirmed() {
         return confirmed;
     }
 
     /** Returns the pending tombstones in the heap, in commit order. */
-    synchronized List<Erasure> all() {
+    synchronized List<Tombstone> all() {
         return waiting.values().stream().map(PendingTombstone::tombstone).toList();
     }
 
     /** Ends a batch, given its applied tombstones, and its blocked tombstones with the reasons. */
     synchronized void onEnd(
-            List<Erasure> carriedOut, Map<Erasure, String> blocked, long nowMillis) {
+            List<Tombstone> carriedOut, Map<Tombstone, String> blocked, long nowMillis) {
         isInBatch = false;
         isSelected = false;
         retryMillis = nowMillis + RETRY_MILLIS;
         blockReasons.clear();
         blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));
-        for (Erasure tombstone : carriedOut) {
+        for (Tombstone tombstone : carriedOut) {
             noteApplied(tombstone);
             waiting.remove(keyOf(tombstone));
             done.add(new AppliedEntry(tombstone, nowMillis));
@@ -421,7 +421,7 @@ final class PendingTombstones {
     }
 
     /** Returns why corruption blocks one of the given tombstones, or null if none is blocked. */
-    synchronized @Nullable String blockReasonOf(List<Erasure> tombstones) {
+    synchronized @Nullable String blockReasonOf(List<Tombstone> tombstones) {
         String reason = null;
         for (int i = 0; i < tombstones.size() && reason == null && !blockReasons.isEmpty(); i++) {
             reason = blockReasons.get(keyOf(tombstones.get(i)));
@@ -469,7 +469,7 @@ final class PendingTombstones {
             return false;
         }
         AppliedEntry oldest = done.element();
-        Erasure tombstone = oldest.tombstone;
+        Tombstone tombstone = oldest.tombstone;
         if (!isReaderGraceOver(oldest, nowMillis)) {
             excess.add(PendingTombstone.applied(tombstone), nowMillis);
         }
@@ -499,8 +499,8 @@ final class PendingTombstones {
     }
 
     /** Passes on the tombstones that came from another replica's log. Empties the excess. */
-    synchronized void drainAheadOfLog(Consumer<Erasure> receiver, long nowMillis) {
-        Consumer<Erasure> ifAhead =
+    synchronized void drainAheadOfLog(Consumer<Tombstone> receiver, long nowMillis) {
+        Consumer<Tombstone> ifAhead =
                 tombstone -> {
                     if (tombstone.number() >= AHEAD_OF_LOG) {
                         receiver.accept(tombstone);

@@ -1,11 +1,10 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.deadline.internal.DeadlineScheduler;
+import io.sierra.storage.deadline.DeadlineScheduler;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
-import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,11 +38,11 @@ final class RecoveredBucket implements AutoCloseable {
      */
     record Parts(
             Map<Integer, PartitionLog> logs,
-            DamageNotes notes,
+            CorruptionRecord corruptionRecord,
             IndexRecovery indexes,
             OpenIndex openIndex,
             SegmentWriter segmentWriter,
-            SpareSegment spare,
+            PreallocatedSegmentFile spare,
             long markedDurableEnd) {}
 
     RecoveredBucket(BucketContext context, Parts parts, List<String> findings) {
@@ -67,23 +66,15 @@ final class RecoveredBucket implements AutoCloseable {
         logs().forEach((id, log) -> committed.put(id, log.confirmedLogIndex()));
         context.files().mappings().invalidateAll(SegmentId.bucketDirectory(context.bucketId()));
         context.tombstones().set(context.bucketId(), 0);
-        Quorum known = (id, last) -> Math.min(last, committed.getOrDefault(id, 0L));
+        CommitRule known = (id, last) -> Math.min(last, committed.getOrDefault(id, 0L));
         RecoveredBucket again =
-                new BucketRecovery(
-                                context.bucketId(),
-                                context.partitioning(),
-                                context.files(),
-                                context.cacheBytes(),
-                                context.random(),
-                                known,
-                                context.damageListener())
-                        .recover(options, context.tombstones(), context.bulkWrites());
+                new BucketRecovery(context.with(context.files(), known)).recover(options);
         committed.clear(); // from now on, only replication commits entries
         return again;
     }
 
-    DamageNotes notes() {
-        return parts.notes();
+    CorruptionRecord corruptionRecord() {
+        return parts.corruptionRecord();
     }
 
     /** Returns messages about the truncations and corruption found by recovery, if any. */
@@ -112,10 +103,14 @@ final class RecoveredBucket implements AutoCloseable {
      * Rebuilds missing indexes and opens the bucket. May be retried after a failure.
      *
      * @param readBytes progress callback; receives the bytes read since its previous call
+     * @param onSync receives the duration of each log sync, in nanoseconds
      * @throws IOException on an I/O error, or after {@link #cancel}
      */
     BucketStore open(
-            LongConsumer readBytes, BackPressureCounts backPressure, DeadlineScheduler deadlines)
+            LongConsumer readBytes,
+            BackPressureCounts backPressure,
+            DeadlineScheduler deadlines,
+            LongConsumer onSync)
             throws IOException {
         BucketIndex index = parts.indexes().finish(parts.openIndex(), readBytes);
         reportOfflinePartitions();
@@ -128,7 +123,8 @@ final class RecoveredBucket implements AutoCloseable {
                         parts.openIndex(),
                         parts.segmentWriter(),
                         parts.spare(),
-                        parts.markedDurableEnd());
+                        parts.markedDurableEnd(),
+                        onSync);
         return new BucketStore(
                 context, index, writer, parts.logs().values(), backPressure, deadlines);
     }

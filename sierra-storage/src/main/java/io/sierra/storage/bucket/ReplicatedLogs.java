@@ -1,15 +1,13 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.read.StreamKey;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
@@ -19,6 +17,7 @@ import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.ReplicaState;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -31,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replication interface of a bucket's partition logs: appends entries from leaders, persists
- * promises, and reads entries for replicas that lag.
+ * The operations that replication performs on the partition logs of one bucket: appends entries
+ * from leaders, persists election promises (to reject leaders of earlier terms), and reads entries
+ * for replicas that lag.
  *
  * <p>An entry that is added here is staged like an append, and becomes durable with the same {@link
  * BucketStore#write} and {@link BucketStore#sync}. Nothing is added if the disk is full, or after a
@@ -47,15 +47,15 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final IntFunction<PartitionLog> logs;
     private final BucketWriter writer;
     private final Collection<PartitionLog> staged;
-    private final HistoryReader history;
-    private final FeatureGate features;
-    private final Erasures hidden;
-    private final Erasures confirmed;
+    private final ReplicaCatchUpReader history;
+    private final FormatFeatureGate features;
+    private final TombstoneSet hidden;
+    private final TombstoneSet confirmed;
     private final FrameEraser eraser = new FrameEraser();
     private final FrameEncoder encoder = new FrameEncoder();
     private final FrameReader reader;
 
-    private final LossMarkers losses;
+    private final DataLossMarkerFiles losses;
 
     ReplicatedLogs(
             int bucketId,
@@ -63,16 +63,16 @@ public final class ReplicatedLogs implements AutoCloseable {
             IntFunction<PartitionLog> logs,
             BucketWriter writer,
             Collection<PartitionLog> staged,
-            Erasures hidden,
-            Erasures confirmed,
+            TombstoneSet hidden,
+            TombstoneSet confirmed,
             ArchiveFrameFetcher archive) {
         this.bucketId = bucketId;
         this.logs = logs;
         this.writer = writer;
         this.staged = staged;
-        this.history = new HistoryReader(bucketId, files, logs, writer, archive);
+        this.history = new ReplicaCatchUpReader(bucketId, files, logs, writer, archive);
         this.features = files.features();
-        this.losses = new LossMarkers(files.device(), bucketId);
+        this.losses = new DataLossMarkerFiles(files.device(), bucketId);
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.reader =
@@ -80,7 +80,6 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns true if a partition may have stream versions that this replica does not know. */
-    @Internal
     public boolean mayLackVersions(int partitionId) {
         return mayHaveLoss(partitionId) || log(partitionId).hasLostRuns();
     }
@@ -88,7 +87,6 @@ public final class ReplicatedLogs implements AutoCloseable {
     /**
      * Returns true if the data directory records a loss that may affect a partition. Any thread.
      */
-    @Internal
     public boolean mayHaveLoss(int partitionId) {
         return losses.mayHaveLoss(partitionId);
     }
@@ -146,7 +144,6 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns true if the batch should end, because further entries might be rejected. */
-    @Internal
     public boolean isBatchLarge() {
         return writer.isBatchLarge();
     }
@@ -179,21 +176,22 @@ public final class ReplicatedLogs implements AutoCloseable {
                         log.digest(),
                         /* transactionIdMostSignificantBits= */ 0,
                         /* transactionIdLeastSignificantBits= */ 0,
-                        NO_KEY);
+                        NO_KEY,
+                        /* salt= */ 0);
         FrameStamp stamp = writer.stamp(log.watermark().end());
         ByteBuffer buffer = writer.reserve(length);
         int start = buffer.position();
         int digest = encoder.encodeEntry(buffer, stamp, entry, body);
         EncodedEntry encoded = EncodedEntry.copyOf(buffer, start);
         readAt(stamp, buffer, start);
-        take(log, encoded, UnconfirmedEntry.of(reader), digest);
+        take(log, encoded, UncommittedEntry.of(reader), digest);
         return encoded;
     }
 
     /**
      * Appends an entry from a leader, replacing all entries at or after its index.
      *
-     * @return false if there is no space, or the {@link FeatureGate} cannot allow the entry yet
+     * @return false if there is no space, or the entry's format feature cannot be enabled
      * @throws MisfitException if the logs differ before the entry; nothing is changed then
      */
     public boolean append(EncodedEntry sent) {
@@ -237,9 +235,9 @@ public final class ReplicatedLogs implements AutoCloseable {
             buffer.position(start);
             throw new MisfitException(misfit);
         }
-        UnconfirmedEntry added = UnconfirmedEntry.of(reader);
+        UncommittedEntry added = UncommittedEntry.of(reader);
         String neededFeature = deletionFeature(added.erasure());
-        if ((reader.hasLongStreamId() && !tryEnable(Features.LONG_IDS))
+        if ((reader.hasLongStreamId() && !tryEnable(FormatFeatures.LONG_IDS))
                 || (entry.kind() == FrameKind.LOST
                         && !losses.tryMark(
                                 log.partitionId(), entry.firstSequence(), log.nextSequence()))
@@ -254,7 +252,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Chains a partial expired range to this log's last sequence and digest (invariant X5). */
     private static EncodedEntry chained(EncodedEntry suffix, PartitionLog log) {
-        Checkpoint.Position before = log.positionAfter(suffix.logIndex() - 1);
+        SegmentCheckpoint.Position before = log.positionAfter(suffix.logIndex() - 1);
         long sequence = before.nextSequence();
         LostEntries run = suffix.run();
         if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
@@ -272,7 +270,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Chains a lost run to this log, without the events that the log has (rules L3, L4). */
     private LostEntries missingPart(LostEntries run, PartitionLog log) throws IOException {
-        Checkpoint.Position before = log.positionAfter(run.logIndex() - 1);
+        SegmentCheckpoint.Position before = log.positionAfter(run.logIndex() - 1);
         boolean hidesEvents =
                 run.hasGuessedEnd()
                         && log.nextSequence() > run.firstSequence()
@@ -285,7 +283,7 @@ public final class ReplicatedLogs implements AutoCloseable {
                             .formatted(
                                     run.firstSequence(), run.endSequence() - 1, run.partitionId()));
         }
-        List<UnconfirmedEntry> kept =
+        List<UncommittedEntry> kept =
                 log.unconfirmed().stream().filter(it -> it.logIndex() < run.logIndex()).toList();
         List<LostEntries.Versions> missing = new ArrayList<>();
         for (LostEntries.Versions lost : run.versions()) {
@@ -312,7 +310,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Rejects an entry that reuses the version of an event which only its leader has lost (L6). */
     private void requireNewVersions(EncodedEntry entry, PartitionLog log) throws IOException {
-        List<UnconfirmedEntry> earlier =
+        List<UncommittedEntry> earlier =
                 log.unconfirmed().stream()
                         .takeWhile(
                                 it -> it.term() < entry.term() && it.logIndex() < entry.logIndex())
@@ -329,36 +327,36 @@ public final class ReplicatedLogs implements AutoCloseable {
         }
     }
 
-    private long lastVersion(long keyHigh, long keyLow, List<UnconfirmedEntry> uncommitted)
+    private long lastVersion(long keyHigh, long keyLow, List<UncommittedEntry> uncommitted)
             throws IOException {
         long last = writer.lastStreamVersion(keyHigh, keyLow);
-        for (UnconfirmedEntry entry : uncommitted) {
+        for (UncommittedEntry entry : uncommitted) {
             last = Math.max(last, entry.lastVersionOf(keyHigh, keyLow));
         }
         return last;
     }
 
     /** Returns true if the run's last entry is an uncommitted entry of the local log. */
-    @Internal
     public boolean hasEndOf(LostEntries run) {
-        Checkpoint.Position end = log(run.partitionId()).positionAfter(run.lastLogIndex());
+        SegmentCheckpoint.Position end = log(run.partitionId()).positionAfter(run.lastLogIndex());
         return end.lastLogIndex() == run.lastLogIndex() && end.digest() == run.digest();
     }
 
     /** Returns the feature that the current tombstone or compacted entry needs, or null. */
-    private @Nullable String deletionFeature(@Nullable Erasure tombstone) {
+    private @Nullable String deletionFeature(@Nullable Tombstone tombstone) {
         if (tombstone != null) {
-            return tombstone.expiry() == null ? Features.ERASURES : Features.EXPIRED;
+            return tombstone.expiry() == null ? FormatFeatures.ERASURES : FormatFeatures.EXPIRED;
         }
         if (reader.kind() != FrameKind.ERASED) {
-            return reader.kind() == FrameKind.GONE ? Features.EXPIRED : null;
+            return reader.kind() == FrameKind.GONE ? FormatFeatures.EXPIRED : null;
         }
-        return reader.hasExpiredEvent() ? Features.EXPIRED : Features.ERASURES;
+        return reader.hasExpiredEvent() ? FormatFeatures.EXPIRED : FormatFeatures.ERASURES;
     }
 
     private boolean tryEnable(String feature) {
         try {
-            return features.allow(feature, /* isNew= */ false) == null;
+            features.enable(feature);
+            return true;
         } catch (IOException e) {
             LOG.error("cannot store a replicated entry until meta.json can be written", e);
             return false;
@@ -371,7 +369,7 @@ public final class ReplicatedLogs implements AutoCloseable {
                 ? 0
                 : log.unconfirmed().stream()
                         .filter(entryInLog -> entryInLog.logIndex() >= logIndex)
-                        .mapToLong(UnconfirmedEntry::lengthBytes)
+                        .mapToLong(UncommittedEntry::lengthBytes)
                         .sum();
     }
 
@@ -383,7 +381,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Adds the reader's current entry to the log, dropping any entries that it replaces. */
-    private void take(PartitionLog log, EncodedEntry entry, UnconfirmedEntry added, int digest) {
+    private void take(PartitionLog log, EncodedEntry entry, UncommittedEntry added, int digest) {
         if (entry.logIndex() <= log.lastLogIndex()) {
             log.unconfirmed().stream()
                     .filter(entryInLog -> entryInLog.logIndex() >= entry.logIndex())
@@ -402,9 +400,9 @@ public final class ReplicatedLogs implements AutoCloseable {
         staged.add(log);
     }
 
-    private void drop(UnconfirmedEntry entry) {
+    private void drop(UncommittedEntry entry) {
         writer.drop(entry);
-        Erasure erasure = entry.erasure();
+        Tombstone erasure = entry.erasure();
         if (erasure != null) {
             hidden.remove(erasure); // startup may have hidden its events already
         }
@@ -438,7 +436,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /**
      * Reads a partition's entries from disk, starting at an index. May scan a whole segment unless
-     * {@link #isAtHand} is true for that index.
+     * {@link ReplicaCatchUpReader#isLocated} is true for that index.
      *
      * @param maxBytes size limit, which the first entry may exceed
      * @return the entries in log order, of which the first may be a run that starts earlier; empty
@@ -456,42 +454,24 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Returns the reader that loads entries for {@link #read} in the background. */
-    @Internal
-    public HistoryReader history() {
+    public ReplicaCatchUpReader history() {
         return history;
     }
 
     /** Returns true if the entry is in a lost run that was read or written since startup. */
-    @Internal
     public boolean isKnownLost(int partitionId, long logIndex) {
         return log(partitionId).isKnownLost(logIndex);
     }
 
-    /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */
-    public boolean isAtHand(int partitionId, long logIndex) {
-        return history.isLocated(partitionId, logIndex);
-    }
-
     /** Returns the approximate number of an entry's segment, or -1 for the two newest segments. */
-    @Internal
     public int oldSegmentOf(int partitionId, long logIndex) {
         int last = writer.segments() - 1;
         int segment = history.segmentOf(partitionId, logIndex);
         return segment < last - 1 ? segment : -1;
     }
 
-    /** Returns true if an incremental scan is in progress, which {@link #search} must advance. */
-    public boolean isSearching() {
-        return history.isScanning();
-    }
-
-    /** Advances the incremental scan for entries by a few megabytes. */
-    public void search() {
-        var _ = history.poll();
-    }
-
     /** Returns a partition's uncommitted entries in log order. */
-    public List<UnconfirmedEntry> unconfirmed(int partitionId) {
+    public List<UncommittedEntry> unconfirmed(int partitionId) {
         return List.copyOf(log(partitionId).unconfirmed());
     }
 
@@ -520,7 +500,6 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Closes the cached segment files, because they may have been replaced. */
-    @Internal
     public void forgetFiles() throws IOException {
         history.reset();
     }
@@ -544,13 +523,16 @@ public final class ReplicatedLogs implements AutoCloseable {
     private boolean hasSpaceInReserve(EncodedEntry entry, boolean isMajorityFull) {
         reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
         boolean isDeletion =
-                entry.kind().hasEvents() && DiskReserve.isForDeletion(reader.partitionKey());
+                entry.kind().hasEvents()
+                        && ReservedSpaceWriteKind.isForDeletion(reader.partitionKey());
         try {
             return (isDeletion || isMajorityFull)
                     && writer.failure() == null
                     && writer.ensureSpaceInReserve(
                                     entry.lengthBytes(),
-                                    isDeletion ? DiskReserve.DELETION : DiskReserve.BACKLOG)
+                                    isDeletion
+                                            ? ReservedSpaceWriteKind.DELETION
+                                            : ReservedSpaceWriteKind.BACKLOG)
                             == null;
         } catch (IOException e) {
             writer.fail(e);

@@ -1,24 +1,24 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.Features;
-import io.sierra.storage.index.EventSink;
-import io.sierra.storage.index.IndexFiles;
-import io.sierra.storage.index.Part;
-import io.sierra.storage.index.SegmentEvents;
+import io.sierra.storage.index.IndexInputSink;
+import io.sierra.storage.index.OfflineIndexFileManager;
+import io.sierra.storage.index.SegmentEventSource;
+import io.sierra.storage.index.SegmentPart;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Bookmark;
-import io.sierra.storage.segment.Checkpoint;
-import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader.Verdict;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.RecoveryBookmark;
+import io.sierra.storage.segment.SegmentCheckpoint;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -36,37 +36,32 @@ import org.slf4j.LoggerFactory;
  * Replays the events of sealed segments to rebuild their indexes. A partition that has lost an
  * entry goes offline, and its later events in that segment are skipped. A partition also goes
  * offline unless its later entries or the {@link SegmentEnd} prove that it has lost nothing. Losses
- * are recorded in the {@link DamageNotes}. A missing file counts as a loss of all its entries.
+ * are recorded in the {@link CorruptionRecord}. A missing file counts as a loss of all its entries.
  */
-final class SealedSegmentReplayer implements SegmentEvents {
+final class SealedSegmentReplayer implements SegmentEventSource {
     private static final Logger LOG = LoggerFactory.getLogger(SealedSegmentReplayer.class);
 
-    private static final EventSink NOTHING = _ -> {};
+    private static final IndexInputSink NOTHING = _ -> {};
 
     private final BucketFiles files;
     private final int bucketId;
     private final Map<Integer, PartitionLog> logs;
-    private final DamageNotes notes;
-    private final Consumer<UnconfirmedEntry> observer;
+    private final CorruptionRecord corruptionRecord;
+    private final Consumer<UncommittedEntry> observer;
     private final Set<Integer> corruptSegments = ConcurrentHashMap.newKeySet();
-
-    SealedSegmentReplayer(
-            BucketFiles files, int bucketId, Map<Integer, PartitionLog> logs, DamageNotes notes) {
-        this(files, bucketId, logs, notes, _ -> {});
-    }
 
     /** Creates a replayer that also passes each committed entry to an observer. */
     SealedSegmentReplayer(
             BucketFiles files,
             int bucketId,
             Map<Integer, PartitionLog> logs,
-            DamageNotes notes,
-            Consumer<UnconfirmedEntry> observer) {
+            CorruptionRecord corruptionRecord,
+            Consumer<UncommittedEntry> observer) {
         this.observer = observer;
         this.files = files;
         this.bucketId = bucketId;
         this.logs = logs;
-        this.notes = notes;
+        this.corruptionRecord = corruptionRecord;
     }
 
     /** Returns the segments in which a replay has met corrupt frames, even without a loss. */
@@ -76,12 +71,12 @@ final class SealedSegmentReplayer implements SegmentEvents {
 
     @Override
     public void noteDamage() throws IOException {
-        notes.save();
+        corruptionRecord.save();
     }
 
     @Override
     public boolean mayHaveExpired() {
-        return files.features().has(Features.EXPIRED);
+        return files.features().has(FormatFeatures.EXPIRED);
     }
 
     @Override
@@ -106,7 +101,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
         String path = files.segment(bucketId, segmentNumber).dataFile();
         try (DeviceFile file = files.device().openForReading(path)) {
             return file.size();
-        } catch (UnreachableException _) {
+        } catch (StorageUnavailableException _) {
             return files.segmentSizeBytes(); // an estimate; the replay waits for the file
         }
     }
@@ -122,10 +117,10 @@ final class SealedSegmentReplayer implements SegmentEvents {
             if (isMissing(number)) {
                 reportMissingSegment(number);
             } else {
-                new Replay(NOTHING).run(number, Part.WHOLE);
+                new Replay(NOTHING).run(number, SegmentPart.WHOLE);
             }
         }
-        notes.saveIfPossible();
+        corruptionRecord.saveIfPossible();
     }
 
     /**
@@ -192,7 +187,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
         }
         Replay before = new Replay(NOTHING);
         if (last >= 0) {
-            before.run(last, Part.WHOLE);
+            before.run(last, SegmentPart.WHOLE);
         }
         for (int id : logs.keySet()) {
             Position position = after == null ? null : after.positionOf(id);
@@ -218,37 +213,40 @@ final class SealedSegmentReplayer implements SegmentEvents {
         PartitionLog log = logs.get(partitionId);
         if (log != null) {
             log.fail(damage);
-            notes.add(partitionId, damage);
+            corruptionRecord.add(partitionId, damage);
         }
     }
 
     @Override
-    public long replay(int segmentNumber, EventSink sink) throws IOException {
+    public long replay(int segmentNumber, IndexInputSink sink) throws IOException {
         if (isMissing(segmentNumber)) {
             reportMissingSegment(segmentNumber);
-            notes.saveIfPossible();
+            corruptionRecord.saveIfPossible();
             return 0; // the index is rebuilt if the file reappears
         }
-        return replay(segmentNumber, Part.WHOLE, sink);
+        return replay(segmentNumber, SegmentPart.WHOLE, sink);
     }
 
     @Override
-    public long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
+    public long replay(int segmentNumber, SegmentPart part, IndexInputSink sink)
+            throws IOException {
         return new Replay(sink).run(segmentNumber, part);
     }
 
     @Override
     public long eventsBefore(int segmentNumber) {
         try {
-            return Checkpoint.events(SegmentEntryIndex.checkpoint(files, bucketId, segmentNumber));
+            return SegmentCheckpoint.events(
+                    SegmentEntryIndex.checkpoint(files, bucketId, segmentNumber));
         } catch (IOException _) {
             return 0;
         }
     }
 
     @Override
-    public boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
-        try (FrameSearch search = files.openForLookup(files.segment(bucketId, segmentNumber))) {
+    public boolean canGoOnAt(int segmentNumber, RecoveryBookmark bookmark) throws IOException {
+        try (ValidFrameFinder search =
+                files.openForLookup(files.segment(bucketId, segmentNumber))) {
             for (long offset : bookmark.unconfirmed()) {
                 if (search.look(offset) != Verdict.VALID || !search.frame().kind().isLogEntry()) {
                     return false;
@@ -261,7 +259,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
     /** Deletes a segment's index, so that the next startup rediscovers unrecorded corruption. */
     private void forceReplayAtStartup(int segmentNumber) {
         try {
-            IndexFiles.forgetEvents(
+            OfflineIndexFileManager.forgetEvents(
                     files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
         } catch (IOException e) {
             LOG.warn(
@@ -274,17 +272,17 @@ final class SealedSegmentReplayer implements SegmentEvents {
     /** One pass over a segment, or a part of it. */
     private final class Replay implements LogWalk.Listener {
         private final LogWalk walk = new LogWalk(logs.keySet(), this);
-        private final EventSink sink;
+        private final IndexInputSink sink;
 
-        Replay(EventSink sink) {
+        Replay(IndexInputSink sink) {
             this.sink = sink;
         }
 
         /** Replays the given part, and returns the file offset at which its frames end. */
-        long run(int segmentNumber, Part part) throws IOException {
+        long run(int segmentNumber, SegmentPart part) throws IOException {
             SegmentId segment = files.segment(bucketId, segmentNumber);
-            Bookmark from = part.from();
-            Bookmark to = part.to();
+            RecoveryBookmark from = part.from();
+            RecoveryBookmark to = part.to();
             SegmentEnd end = to == null ? files.endOf(segment) : SegmentEnd.at(to);
             long dataEnd = end == null ? FrameWalk.UNKNOWN_END : end.dataEnd();
             if (end != null && !end.hasDataEnd()) {
@@ -300,7 +298,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
                 logs.keySet().forEach(id -> reportLoss(id, end, frames.frame().file()));
                 walk.endSegment(end);
                 // The next startup may skip this segment if its index has become readable again.
-                if (!notes.saveIfPossible()) forceReplayAtStartup(segmentNumber);
+                if (!corruptionRecord.saveIfPossible()) forceReplayAtStartup(segmentNumber);
                 return dataEnd == FrameWalk.UNKNOWN_END ? frames.fileOffset() : dataEnd;
             }
         }
@@ -316,13 +314,13 @@ final class SealedSegmentReplayer implements SegmentEvents {
         }
 
         @Override
-        public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        public void onConfirmed(int partitionId, UncommittedEntry entry) {
             entry.addTo(sink, partitionId);
             observer.accept(entry);
         }
 
         @Override
-        public void onDamage(DamagedRange damage) {
+        public void onDamage(CorruptRange damage) {
             LOG.error("corruption detected: {}", damage.problem());
             corruptSegments.add(damage.segmentNumber());
         }
@@ -333,7 +331,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
          */
         private void reportLoss(int id, @Nullable SegmentEnd end, String file) {
             String loss = walk.lossOf(id);
-            List<DamagedRange> doubts = walk.doubtsOf(id);
+            List<CorruptRange> doubts = walk.doubtsOf(id);
             Position position = end == null ? null : end.positionOf(id);
             boolean isProven =
                     position != null

@@ -1,20 +1,20 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.Features;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.resources.BulkWritePolicy.Decision;
+import io.sierra.storage.resources.DiskSpaceGate;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -39,16 +39,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts a bucket's segments by applying its tombstones. A tombstone hides its events from
- * readers immediately ({@link Erasures}). The bytes are removed later, in batches ({@link
+ * readers immediately ({@link TombstoneSet}). The bytes are removed later, in batches ({@link
  * PendingTombstones}): a background thread rewrites each affected segment ({@link
- * SegmentReplacer}).
+ * CompactedSegmentInstaller}).
  *
  * <pre>
  * step                                        after a crash
  * write and verify the new file               startup deletes the new file
  * record the expiring events in the catalogue recorded again, unless already removed
  * rename the new file over the old file       either file exists; both are complete
- * delete the copy in cold storage             its note remains, see {@link BucketArchive}
+ * delete the copy in cold storage             its note remains, see {@link BucketArchiver}
  * rebuild the segment's index                 the stale index still leads to the segment
  * subtract the events from the catalogue      the records remain
  * record the tombstones in erased.json        the tombstones are processed again
@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * segment, the segment with the fewest surviving bytes goes first ({@link SmallestSegmentChooser}).
  *
  * <p>Compacting a segment in cold storage takes local space until the new file has moved back, so
- * such segments obey the {@link BulkWriteGate}. Local segments never wait for them.
+ * such segments obey the {@link DiskSpaceGate}. Local segments never wait for them.
  *
  * <p>Only committed tombstones change files. Methods are thread-safe unless they say otherwise.
  */
@@ -75,7 +75,7 @@ final class SegmentCompactor implements AutoCloseable {
 
     /** Free space below which a segment cannot grow without using the reserve. */
     private static final long MIN_FREE_BYTES =
-            SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
+            SegmentPreallocator.RESERVED_BYTES + SegmentPreallocator.STEP_BYTES;
 
     /** Retention pauses at this many pending tombstones once half of the disk reserve is used. */
     private static final int MAX_PENDING_IN_RESERVE = 1_000;
@@ -88,15 +88,15 @@ final class SegmentCompactor implements AutoCloseable {
     private final BucketIndex index;
     private final BucketReader reader;
     private final IntFunction<@Nullable String> damage;
-    private final BucketArchive archive;
+    private final BucketArchiver archive;
     private final Supplier<Catalogue> catalogue;
     private final PendingTombstones waiting;
-    private final TombstoneLookup lookups;
+    private final TombstonedEventLocator lookups;
     private final BackgroundTask task;
-    private final SegmentReplacer replacer;
-    private final BulkWriteGate bulkWrites;
+    private final CompactedSegmentInstaller replacer;
+    private final DiskSpaceGate bulkWrites;
     private final LongConsumer onCorruptFrame;
-    private final CopyStart copyStart = new CopyStart();
+    private final ReplicaCatchUpStartTracker copyStart = new ReplicaCatchUpStartTracker();
 
     /** The bucket's partitions; set before any tombstone is added. */
     private List<Integer> partitionIds = List.of();
@@ -107,7 +107,7 @@ final class SegmentCompactor implements AutoCloseable {
     /** Time of the last check for due tombstones. Bucket thread only. */
     private long lastCheckMillis;
 
-    @Published private volatile @Nullable EraseNotes notes;
+    @Published private volatile @Nullable CompactionCheckpoint notes;
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToRoll = NO_SEGMENT;
 
@@ -142,10 +142,10 @@ final class SegmentCompactor implements AutoCloseable {
             BucketContext context,
             BucketIndex index,
             BucketReader reader,
-            BucketArchive archive,
+            BucketArchiver archive,
             SegmentCompressor compressor,
             Supplier<Catalogue> catalogue,
-            Erasures confirmed,
+            TombstoneSet confirmed,
             IntFunction<@Nullable String> damage,
             LongConsumer onCorruptFrame) {
         this.onCorruptFrame = onCorruptFrame;
@@ -161,12 +161,12 @@ final class SegmentCompactor implements AutoCloseable {
                 new PendingTombstones(
                         reader.erasures(),
                         confirmed,
-                        new ExcessTombstones(
+                        new TombstoneOverflowQueue(
                                 files.device(), bucketId, context.tombstones().bytesPerBucket()),
                         files.eraseDelayMillis(),
                         context.tombstones(),
                         bucketId);
-        this.lookups = new TombstoneLookup(index, damage);
+        this.lookups = new TombstonedEventLocator(index, damage);
         this.task =
                 new BackgroundTask(
                         "compaction of bucket " + bucketId,
@@ -174,7 +174,7 @@ final class SegmentCompactor implements AutoCloseable {
                         index.options(),
                         this::runStep);
         this.replacer =
-                new SegmentReplacer(
+                new CompactedSegmentInstaller(
                         bucketId,
                         files,
                         archive,
@@ -193,11 +193,12 @@ final class SegmentCompactor implements AutoCloseable {
     void begin(Collection<PartitionLog> logs, int openSegment) throws IOException {
         partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
         boolean hasTombstones =
-                files.features().has(Features.ERASURES) || files.features().has(Features.EXPIRED);
+                files.features().has(FormatFeatures.ERASURES)
+                        || files.features().has(FormatFeatures.EXPIRED);
         if (hasTombstones) {
             replacer.deleteLeftOver();
             waiting.excess().deleteLeftOver();
-        } else if (!files.features().has(Features.REPLICAS)) {
+        } else if (!files.features().has(FormatFeatures.REPLICAS)) {
             return; // only replicas of older releases write tombstones without the feature
         }
         try {
@@ -207,7 +208,7 @@ final class SegmentCompactor implements AutoCloseable {
             throw e;
         }
         if (!waiting.isEmpty() && !hasTombstones) {
-            var _ = files.features().allow(Features.ERASURES, /* isNew= */ false);
+            files.features().enable(FormatFeatures.ERASURES);
         }
         saveProvenProgress();
     }
@@ -223,7 +224,7 @@ final class SegmentCompactor implements AutoCloseable {
                 ends.entrySet().stream()
                         .mapToLong(end -> end.getValue() - next(end.getKey().partitionId()))
                         .sum();
-        try (AppliedTombstoneProver prover = newProver()) {
+        try (TombstoneCompletionChecker prover = newProver()) {
             TombstoneLoader loader =
                     new TombstoneLoader(files, reader, waiting, prover, openSegment, loadedCount);
             for (Map.Entry<PartitionLog, Long> end : ends.entrySet()) {
@@ -241,17 +242,17 @@ final class SegmentCompactor implements AutoCloseable {
 
     /** Returns the number of tombstones in a partition's log, which bounds the checkpoint. */
     private long countTombstones(int partitionId) throws IOException {
-        long count = reader.lastIndexedVersion(StreamKey.of(Erasure.STREAM, partitionId)) + 1;
+        long count = reader.lastIndexedVersion(StreamKey.of(Tombstone.STREAM, partitionId)) + 1;
         notes().checkAgainstLog(partitionId, count);
         waiting.onInLog(partitionId, count);
         return count;
     }
 
     private static void failIfCorrupt(
-            PartitionLog log, boolean hasTombstones, MappedPages.Read<@Nullable Object> read)
+            PartitionLog log, boolean hasTombstones, MappedPageGuard.Read<@Nullable Object> read)
             throws IOException {
         try {
-            var _ = MappedPages.read(read);
+            var _ = MappedPageGuard.read(read);
         } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException e) {
             if (hasTombstones) {
                 log.fail("a tombstone cannot be read: " + e.getMessage());
@@ -259,8 +260,8 @@ final class SegmentCompactor implements AutoCloseable {
         }
     }
 
-    private AppliedTombstoneProver newProver() {
-        return new AppliedTombstoneProver(bucketId, files, index, reader, damage);
+    private TombstoneCompletionChecker newProver() {
+        return new TombstoneCompletionChecker(bucketId, files, index, reader, damage);
     }
 
     /** Spares the next startup the tombstones that this startup has proven applied. */
@@ -277,11 +278,11 @@ final class SegmentCompactor implements AutoCloseable {
         }
     }
 
-    private EraseNotes notes() {
-        EraseNotes known = notes;
+    private CompactionCheckpoint notes() {
+        CompactionCheckpoint known = notes;
         if (known == null) {
             synchronized (this) {
-                known = notes == null ? EraseNotes.read(files.device(), bucketId) : notes;
+                known = notes == null ? CompactionCheckpoint.read(files.device(), bucketId) : notes;
                 notes = known;
             }
         }
@@ -289,7 +290,7 @@ final class SegmentCompactor implements AutoCloseable {
     }
 
     /** Adds a committed tombstone; see {@link PendingTombstone#sequence}. */
-    void onConfirmed(Erasure tombstone, long sequence) {
+    void onConfirmed(Tombstone tombstone, long sequence) {
         waiting.add(tombstone, sequence, files.clock().millis());
     }
 
@@ -384,7 +385,7 @@ final class SegmentCompactor implements AutoCloseable {
     /** Returns true if retention policies should issue no more tombstones for now. */
     boolean shouldPauseRetention() {
         return waiting.shouldPauseRetention()
-                || (!DiskReserve.BACKLOG.allows(usableBytes, 0)
+                || (!ReservedSpaceWriteKind.BACKLOG.allows(usableBytes, 0)
                         && waiting.all().size() >= MAX_PENDING_IN_RESERVE);
     }
 
@@ -519,7 +520,7 @@ final class SegmentCompactor implements AutoCloseable {
             return false;
         }
         SegmentId segment = files.segment(bucketId, next);
-        SegmentReplacer.Outcome outcome =
+        CompactedSegmentInstaller.Outcome outcome =
                 replacer.replace(
                         segment,
                         batch.erasures(),
@@ -542,7 +543,7 @@ final class SegmentCompactor implements AutoCloseable {
     /** Starts compacting the due tombstones; returns null if none is due. */
     private @Nullable CompactionBatch beginBatch() throws IOException {
         long now = files.clock().millis();
-        List<Erasure> tombstones = waiting.nextBatch(now, isUrgent());
+        List<Tombstone> tombstones = waiting.nextBatch(now, isUrgent());
         if (tombstones.isEmpty()) {
             return null;
         }
@@ -555,17 +556,18 @@ final class SegmentCompactor implements AutoCloseable {
     }
 
     /** Without the proof, each batch of a long backlog could read the same segments again. */
-    private CompactionBatch newBatch(List<Erasure> tombstones) throws IOException {
-        try (AppliedTombstoneProver prover = newProver()) {
-            Predicate<Erasure> isApplied = waiting.isCatchingUp() ? prover::isApplied : _ -> false;
+    private CompactionBatch newBatch(List<Tombstone> tombstones) throws IOException {
+        try (TombstoneCompletionChecker prover = newProver()) {
+            Predicate<Tombstone> isApplied =
+                    waiting.isCatchingUp() ? prover::isApplied : _ -> false;
             return new CompactionBatch(
                     tombstones, files, index, lookups, isApplied, notes().examinedSegments());
         }
     }
 
     private void end(CompactionBatch batch) throws IOException {
-        List<Erasure> carriedOut = batch.applied();
-        Map<Erasure, String> blocked = batch.blocked();
+        List<Tombstone> carriedOut = batch.applied();
+        Map<Tombstone, String> blocked = batch.blocked();
         var _ = notes().onApplied(waiting.appliedEndsAfter(carriedOut));
         notes().onExamined(batch.examinedSegments());
         notes().save();

@@ -1,22 +1,20 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.PacedReading;
+import io.sierra.storage.erase.SegmentReadThrottle;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.index.PacedWriting;
+import io.sierra.storage.index.ThrottledFileWriter;
 import io.sierra.storage.index.WritePace;
-import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.io.CompressedWriter;
+import io.sierra.storage.io.CompressedSegmentWriter;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
@@ -39,7 +37,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The segment's lock keeps compaction and cold storage away during all steps.
  */
-@Internal
 public final class SegmentCompressor {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCompressor.class);
 
@@ -57,7 +54,7 @@ public final class SegmentCompressor {
     private final int bucketId;
     private final BucketFiles files;
     private final Device device;
-    private final BucketArchive archive;
+    private final BucketArchiver archive;
     private final LongConsumer onCorruptFrame;
 
     /** The status of each examined segment. An entry is removed when its file is replaced. */
@@ -67,13 +64,13 @@ public final class SegmentCompressor {
     @Published private volatile boolean closed;
 
     SegmentCompressor(
-            int bucketId, BucketFiles files, BucketArchive archive, LongConsumer onCorruptFrame) {
+            int bucketId, BucketFiles files, BucketArchiver archive, LongConsumer onCorruptFrame) {
         this.onCorruptFrame = onCorruptFrame;
         this.bucketId = bucketId;
         this.files = files;
         this.device = files.device();
         this.archive = archive;
-        if (files.features().has(Features.COMPRESSED)) {
+        if (files.features().has(FormatFeatures.COMPRESSED)) {
             deleteLeftovers();
         }
     }
@@ -158,7 +155,7 @@ public final class SegmentCompressor {
      * Deletes what a compaction has outdated. The caller has the lock, and syncs the directories.
      */
     void afterCompaction(SegmentId segment) throws IOException {
-        if (files.features().has(Features.COMPRESSED)) {
+        if (files.features().has(FormatFeatures.COMPRESSED)) {
             device.delete(temporaryPath(segment.segmentNumber())); // may contain erased data
             device.delete(segment.directory() + "/" + INCOMPRESSIBLE);
         }
@@ -166,8 +163,8 @@ public final class SegmentCompressor {
     }
 
     /**
-     * Compresses a segment if it is due. The store must have {@link Features#COMPRESSED}. A failure
-     * leaves the segment readable, and is reported by {@link #statusOf}.
+     * Compresses a segment if it is due. The store must have {@link FormatFeatures#COMPRESSED}. A
+     * failure leaves the segment readable, and is reported by {@link #statusOf}.
      */
     public void compress(int number, WritePace pace, BooleanSupplier cancellation) {
         if (isDue(number)) {
@@ -188,7 +185,7 @@ public final class SegmentCompressor {
             // Read without a lock, because the next segment may hang in cold storage.
             long dataEnd =
                     SegmentHeader.read(device, segment.next(), files.storeId()).previousDataEnd();
-            try (BucketArchive.SegmentLock _ = archive.lockSegment(number, isCancelled)) {
+            try (BucketArchiver.SegmentLock _ = archive.lockSegment(number, isCancelled)) {
                 replaceLocked(new Attempt(segment, dataEnd, isRewrite, pace, isCancelled));
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -218,7 +215,7 @@ public final class SegmentCompressor {
         if (attempt.isRewrite ? statusOf(number).compressedSegments() == 0 : !isDue(number)) {
             return;
         }
-        if (!ArchiveNotes.of(device, segment).isEmpty()) {
+        if (!ArchiveIntentLog.of(device, segment).isEmpty()) {
             // A copy in cold storage may be about to replace the file, so look again later.
             examined.put(number, CompressionStatus.NONE);
             retryAtMillis.put(number, files.clock().millis() + RETRY_MILLIS);
@@ -242,12 +239,13 @@ public final class SegmentCompressor {
     private boolean write(Attempt attempt, String path) throws IOException {
         SegmentId segment = attempt.segment;
         DeviceFile source = device.openForReading(segment.dataFile());
-        try (FrameSearch search = paced(attempt, source)) {
+        try (ValidFrameFinder search = paced(attempt, source)) {
             long plainBytes = Math.min(source.stored().size(), attempt.dataEnd);
-            if (!SegmentAllocator.hasSpace(device, plainBytes + SegmentAllocator.STEP_BYTES)) {
+            if (!SegmentPreallocator.hasSpace(
+                    device, plainBytes + SegmentPreallocator.STEP_BYTES)) {
                 throw new IOException("the disk lacks space for a copy of the segment");
             }
-            CompressedWriter.Contents contents =
+            CompressedSegmentWriter.Contents contents =
                     output -> {
                         output.write(SegmentHeader.read(source, segment).encode(), 0);
                         FrameWalk frames = FrameWalk.upTo(search, attempt.dataEnd);
@@ -259,28 +257,30 @@ public final class SegmentCompressor {
                             throw search.problemAt(frames.fileOffset());
                         }
                     };
-            CompressedWriter writer = new CompressedWriter(segment.checksumSeed());
+            CompressedSegmentWriter writer = new CompressedSegmentWriter(segment.checksumSeed());
             writer.survey(contents);
             device.requireLock();
             device.delete(path);
             try (DeviceFile file = device.create(path)) {
-                long length = writer.write(contents, new PacedWriting(file, attempt::pace)::write);
+                long length =
+                        writer.write(contents, new ThrottledFileWriter(file, attempt::pace)::write);
                 file.sync();
                 return length <= plainBytes - plainBytes / MIN_SAVING_DIVISOR;
             }
         }
     }
 
-    private static FrameSearch paced(Attempt attempt, DeviceFile file) {
-        return PacedReading.search(attempt.segment, file, () -> attempt.pace == WritePace.PROMPT);
+    private static ValidFrameFinder paced(Attempt attempt, DeviceFile file) {
+        return SegmentReadThrottle.search(
+                attempt.segment, file, () -> attempt.pace == WritePace.PROMPT);
     }
 
     /** Ignores the padding between frames, where a flipped bit is not corruption. */
     private void compare(Attempt attempt, String path) throws IOException {
         SegmentId segment = attempt.segment;
-        try (FrameSearch decoded = paced(attempt, device.openForReading(path));
-                FrameSearch original =
-                        PacedReading.search(
+        try (ValidFrameFinder decoded = paced(attempt, device.openForReading(path));
+                ValidFrameFinder original =
+                        SegmentReadThrottle.search(
                                 segment, device.openForReading(segment.dataFile()), () -> true)) {
             FrameWalk actual = FrameWalk.upTo(decoded, attempt.dataEnd);
             FrameWalk expected = FrameWalk.upTo(original, attempt.dataEnd);

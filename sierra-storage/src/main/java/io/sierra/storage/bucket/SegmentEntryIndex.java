@@ -4,15 +4,15 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.segment.Checkpoint;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,14 +45,14 @@ final class SegmentEntryIndex implements AutoCloseable {
      */
     private static final long MAX_COMPRESSED_STEP_BYTES = 512 << 10;
 
-    private final FrameSearch entrySearch;
+    private final ValidFrameFinder entrySearch;
     private final boolean isCompressed;
 
     private final int number;
     private final boolean isSealed;
 
     /** The committed ends by partition, from the next checkpoint; empty if not sealed. */
-    private final Map<Integer, Checkpoint.Position> confirmedEnds = new HashMap<>();
+    private final Map<Integer, SegmentCheckpoint.Position> confirmedEnds = new HashMap<>();
 
     private final BucketFiles files;
     private final LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
@@ -64,7 +64,7 @@ final class SegmentEntryIndex implements AutoCloseable {
     /** The end of a sealed segment's frames; negative until the scan starts. */
     private long dataEnd = -1;
 
-    private final Map<Integer, EntryOffsetIndex> partitions = new HashMap<>();
+    private final Map<Integer, LogEntryOffsetIndex> partitions = new HashMap<>();
 
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
@@ -94,18 +94,18 @@ final class SegmentEntryIndex implements AutoCloseable {
         this.entrySearch = open(file, segment, chunkBytes);
     }
 
-    private static FrameSearch open(DeviceFile file, SegmentId segment, int chunkBytes) {
+    private static ValidFrameFinder open(DeviceFile file, SegmentId segment, int chunkBytes) {
         int length = Math.max(chunkBytes, file.blockBytes());
-        return new FrameSearch(segment, file.name(), new FileWindow(file, _ -> {}, length));
+        return new ValidFrameFinder(segment, file.name(), new FileWindow(file, _ -> {}, length));
     }
 
     /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
-    static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
+    static List<SegmentCheckpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
         DeviceFile file = files.device().openForReading(segment.dataFile());
-        try (FrameSearch search = open(file, segment, FileWindow.BLOCK_BYTES)) {
-            List<Checkpoint.Position> positions = search.checkpoint();
+        try (ValidFrameFinder search = open(file, segment, FileWindow.BLOCK_BYTES)) {
+            List<SegmentCheckpoint.Position> positions = search.checkpoint();
             if (positions == null) {
                 throw search.checkpointProblem();
             }
@@ -151,7 +151,7 @@ final class SegmentEntryIndex implements AutoCloseable {
         // Reuse the open handle: compaction may have replaced the file at this path.
         FrameWalk frames = FrameWalk.upTo(entrySearch, isSealed ? dataEnd() : end).from(readEnd);
         while (readEnd < end && frames.next()) {
-            DamagedRange damage = frames.damage();
+            CorruptRange damage = frames.damage();
             if (damage == null) {
                 add(frames.frame());
             } else {
@@ -162,7 +162,7 @@ final class SegmentEntryIndex implements AutoCloseable {
         }
         entrySearch.forget();
         hasEnded = readEnd < end;
-        heapBytes = partitions.values().stream().mapToLong(EntryOffsetIndex::heapBytes).sum();
+        heapBytes = partitions.values().stream().mapToLong(LogEntryOffsetIndex::heapBytes).sum();
         if (isSealed && hasEnded) {
             readEnd = Long.MAX_VALUE;
             partitions.forEach(
@@ -181,8 +181,9 @@ final class SegmentEntryIndex implements AutoCloseable {
         return dataEnd;
     }
 
-    private Checkpoint.Position confirmedEnd(int partitionId) {
-        return confirmedEnds.getOrDefault(partitionId, Checkpoint.Position.none(partitionId));
+    private SegmentCheckpoint.Position confirmedEnd(int partitionId) {
+        return confirmedEnds.getOrDefault(
+                partitionId, SegmentCheckpoint.Position.none(partitionId));
     }
 
     private void add(FrameReader frame) {
@@ -190,7 +191,7 @@ final class SegmentEntryIndex implements AutoCloseable {
         walk.follow(frame);
         if (frame.kind().isLogEntry()) {
             partitions
-                    .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
+                    .computeIfAbsent(frame.partitionId(), _ -> new LogEntryOffsetIndex())
                     .put(frame.logIndex(), frame.lastLogIndex(), frame.fileOffset());
         }
     }
@@ -198,8 +199,8 @@ final class SegmentEntryIndex implements AutoCloseable {
     /** Checks the fully scanned open segment, which has no later checkpoint, against the logs. */
     void compareWith(IntFunction<PartitionLog> logs) {
         excludeUnless(id -> {
-            Checkpoint.Position scanned = walk.positionOf(id);
-            Checkpoint.Position known = logs.apply(id).positionAfter(scanned.lastLogIndex());
+            SegmentCheckpoint.Position scanned = walk.positionOf(id);
+            SegmentCheckpoint.Position known = logs.apply(id).positionAfter(scanned.lastLogIndex());
             return walk.isWhole(id)
                     || (known.lastLogIndex() == scanned.lastLogIndex()
                             && known.digest() == scanned.digest());
@@ -228,14 +229,14 @@ final class SegmentEntryIndex implements AutoCloseable {
      * segment must be fully scanned first, because the entry may have moved to the next segment.
      */
     boolean has(int partitionId, long logIndex) {
-        EntryOffsetIndex entries = partitions.get(partitionId);
+        LogEntryOffsetIndex entries = partitions.get(partitionId);
         return entries != null
                 && entries.has(logIndex)
                 && !incompletePartitions.contains(partitionId)
                 && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
-    /** See {@link EntryOffsetIndex#fileOffsets}. Requires {@link #has}. */
+    /** See {@link LogEntryOffsetIndex#fileOffsets}. Requires {@link #has}. */
     long[] offsets(int partitionId, long logIndex, long lastIndex, int maxCount) {
         return entriesOf(partitionId).fileOffsets(logIndex, lastIndex, maxCount);
     }
@@ -249,8 +250,8 @@ final class SegmentEntryIndex implements AutoCloseable {
         return EncodedEntry.copyOf(entrySearch.frame());
     }
 
-    private EntryOffsetIndex entriesOf(int partitionId) {
-        EntryOffsetIndex entries = partitions.get(partitionId);
+    private LogEntryOffsetIndex entriesOf(int partitionId) {
+        LogEntryOffsetIndex entries = partitions.get(partitionId);
         if (entries == null) {
             throw new IllegalArgumentException(
                     "the segment has no log entry of partition " + partitionId);

@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills a {@link SegmentEntryIndex} on the {@link HistoryThread}, and owns the index until the scan
- * is done. The scan is sequential, and also loads the segment into the page cache. It runs in
- * steps, between which the thread reads entries from other segments.
+ * Fills a {@link SegmentEntryIndex} on the {@link ReplicaCatchUpExecutor}, and owns the index until
+ * the scan is done. The scan is sequential, and also loads the segment into the page cache. It runs
+ * in steps, between which the thread reads entries from other segments.
  */
 final class SegmentEntryScan {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentEntryScan.class);
@@ -16,10 +16,11 @@ final class SegmentEntryScan {
     private final SegmentEntryIndex segment;
     private final long end;
     private final long stepBytes;
-    private final HistoryThread thread;
+    private final ReplicaCatchUpExecutor thread;
     private final CompletableFuture<SegmentEntryIndex> result = new CompletableFuture<>();
 
-    SegmentEntryScan(SegmentEntryIndex segment, long end, long stepBytes, HistoryThread thread) {
+    SegmentEntryScan(
+            SegmentEntryIndex segment, long end, long stepBytes, ReplicaCatchUpExecutor thread) {
         this.segment = segment;
         this.end = end;
         this.stepBytes = stepBytes;

@@ -1,7 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.util.List;
@@ -10,7 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.agrona.collections.Long2LongHashMap;
 
-/** Finds the segment of a log entry in the segments' checkpoints, which it caches. Thread-safe. */
+/**
+ * Finds the segment that holds a given log index of a partition. It searches the checkpoints at the
+ * start of the segments, and caches them. Thread-safe.
+ */
 final class SegmentLocator {
     private static final int MAX_CHECKPOINTS = 64;
     private final int bucketId;
@@ -33,7 +36,7 @@ final class SegmentLocator {
         Long2LongHashMap ends = checkpoints.get(segment);
         if (ends == null) {
             ends = new Long2LongHashMap(/* missingValue= */ -1);
-            for (Checkpoint.Position end : checkpointOf(segment)) {
+            for (SegmentCheckpoint.Position end : checkpointOf(segment)) {
                 ends.put(end.partitionId(), end.lastLogIndex());
             }
             if (checkpoints.size() >= MAX_CHECKPOINTS) {
@@ -44,7 +47,7 @@ final class SegmentLocator {
         return logIndex <= ends.get(partitionId);
     }
 
-    private List<Checkpoint.Position> checkpointOf(int segment) throws IOException {
+    private List<SegmentCheckpoint.Position> checkpointOf(int segment) throws IOException {
         try {
             return SegmentEntryIndex.checkpoint(files, bucketId, segment);
         } catch (IOException e) {

@@ -1,16 +1,16 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.ReplicaState;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -19,16 +19,17 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The frames that are copied to a new segment after its checkpoint: election promises and
- * uncommitted entries. Recovery then needs only the last segment, and the index of a sealed segment
- * need not wait for a quorum.
+ * The records that are copied to the start of a new segment file when the previous one is closed:
+ * the replicas' election promises, and the log entries that are not committed yet. Crash recovery
+ * then needs only the last segment, and the closed segment can be indexed without waiting for those
+ * entries to commit.
  */
 final class SegmentRollCarryOver {
     private final List<ReplicaState> states;
     private final List<CarriedEntry> entries;
     private final long lengthBytes;
 
-    private record CarriedEntry(PartitionLog log, UnconfirmedEntry entry, ByteBuffer frame) {}
+    private record CarriedEntry(PartitionLog log, UncommittedEntry entry, ByteBuffer frame) {}
 
     private SegmentRollCarryOver(List<ReplicaState> states, List<CarriedEntry> entries) {
         this.states = states;
@@ -49,7 +50,10 @@ final class SegmentRollCarryOver {
      *     because the partition has moved to other nodes
      */
     static SegmentRollCarryOver read(
-            BucketFiles files, SegmentId segment, Collection<PartitionLog> logs, Erasures erasures)
+            BucketFiles files,
+            SegmentId segment,
+            Collection<PartitionLog> logs,
+            TombstoneSet erasures)
             throws IOException {
         List<ReplicaState> states = PartitionLog.replicaStates(logs);
         if (logs.stream().noneMatch(PartitionLog::hasUncommitted)) {
@@ -57,9 +61,9 @@ final class SegmentRollCarryOver {
         }
         List<CarriedEntry> entries = new ArrayList<>();
         DeviceFile file = files.device().openForReading(segment.dataFile());
-        try (FrameSearch search = new FrameSearch(segment, file)) {
+        try (ValidFrameFinder search = new ValidFrameFinder(segment, file)) {
             for (PartitionLog log : logs) {
-                for (UnconfirmedEntry entry : log.unconfirmed()) {
+                for (UncommittedEntry entry : log.unconfirmed()) {
                     ByteBuffer frame = frameAt(search, entry.fileOffset(), erasures);
                     entries.add(new CarriedEntry(log, entry, frame));
                 }
@@ -68,8 +72,8 @@ final class SegmentRollCarryOver {
         return new SegmentRollCarryOver(states, entries);
     }
 
-    private static ByteBuffer frameAt(FrameSearch search, long fileOffset, Erasures erasures)
-            throws IOException {
+    private static ByteBuffer frameAt(
+            ValidFrameFinder search, long fileOffset, TombstoneSet erasures) throws IOException {
         if (search.look(fileOffset) != Verdict.VALID) {
             throw search.problemAt(fileOffset);
         }

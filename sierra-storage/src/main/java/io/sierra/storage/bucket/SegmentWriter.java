@@ -1,6 +1,6 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.bucket.SegmentAllocator.Shortage;
+import io.sierra.storage.bucket.SegmentPreallocator.Shortage;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.DeviceFile;
@@ -39,7 +39,7 @@ final class SegmentWriter implements AutoCloseable {
 
     private final SegmentId segment;
     private final DeviceFile file;
-    private final SegmentAllocator allocator;
+    private final SegmentPreallocator allocator;
     private final long capacity;
 
     private final ByteBuffer buffer;
@@ -68,7 +68,7 @@ final class SegmentWriter implements AutoCloseable {
     SegmentWriter(
             SegmentId segment,
             DeviceFile file,
-            SegmentAllocator allocator,
+            SegmentPreallocator allocator,
             long end,
             long capacity,
             ByteBuffer buffer) {
@@ -143,7 +143,7 @@ final class SegmentWriter implements AutoCloseable {
     }
 
     /** Like {@link #allocate}, from the reserve of a full disk. */
-    boolean allocateInReserve(long lengthBytes, DiskReserve reserve) {
+    boolean allocateInReserve(long lengthBytes, ReservedSpaceWriteKind reserve) {
         return allocator.allocateInReserve(stagedEnd() + lengthBytes, reserve);
     }
 

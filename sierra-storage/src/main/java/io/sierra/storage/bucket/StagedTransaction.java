@@ -7,10 +7,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
-import io.sierra.storage.Features;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.FrameEncoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,20 +75,23 @@ final class StagedTransaction {
         return frameLengthBytes;
     }
 
-    /** Returns the format feature that the transaction needs, or null. See {@link FeatureGate}. */
+    /**
+     * Returns the format feature that the transaction needs, or null. See {@link
+     * FormatFeatureGate}.
+     */
     @Nullable String neededFeature() {
-        return Features.neededBy(partitionId, partitionKey, events);
+        return FormatFeatures.neededBy(partitionId, partitionKey, events);
     }
 
     /** Returns true if the transaction is a tombstone. */
     boolean isTombstone() {
-        return size() == 1 && Erasure.isOrder(partitionId, partitionKey, events.getFirst());
+        return size() == 1 && Tombstone.isTombstone(partitionId, partitionKey, events.getFirst());
     }
 
     /** Parses the tombstone, stored in the given segment. Returns null for other events. */
-    @Nullable Erasure erasure(int segmentNumber) {
+    @Nullable Tombstone erasure(int segmentNumber) {
         return isTombstone()
-                ? Erasure.parse(
+                ? Tombstone.parse(
                         partitionId,
                         streamVersions[0],
                         segmentNumber,
@@ -117,15 +120,15 @@ final class StagedTransaction {
                 : null;
     }
 
-    /** Returns the events' index data, in the layout of {@link UnconfirmedEntry#events}. */
+    /** Returns the events' index data, in the layout of {@link UncommittedEntry#events}. */
     long[] unconfirmedEvents() {
-        long[] unconfirmed = UnconfirmedEntry.roomForEvents(size());
+        long[] unconfirmed = UncommittedEntry.roomForEvents(size());
         boolean hasDefaultKey = false;
         for (int i = 0; i < size(); i++) {
             if (!continuesStream(i)) {
                 hasDefaultKey = events.get(i).streamId().defaultPartitionKey().equals(partitionKey);
             }
-            UnconfirmedEntry.putEvent(
+            UncommittedEntry.putEvent(
                     unconfirmed,
                     i,
                     streams[i],
@@ -133,7 +136,7 @@ final class StagedTransaction {
                     hasDefaultKey,
                     ids[i].mostSignificantBits(),
                     ids[i].leastSignificantBits());
-            UnconfirmedEntry.flagDeadlineRecord(unconfirmed, i, events.get(i).streamId());
+            UncommittedEntry.flagDeadlineRecord(unconfirmed, i, events.get(i).streamId());
         }
         return unconfirmed;
     }

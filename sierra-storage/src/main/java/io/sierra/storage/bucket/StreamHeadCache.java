@@ -4,14 +4,14 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
-import io.sierra.storage.read.ReadHint;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.Arrays;
@@ -64,7 +64,7 @@ final class StreamHeadCache {
     static final int BYTES_PER_HEAD = (LONGS + 1) * Long.BYTES;
 
     private final BucketReader reader;
-    private final AppendPrefetcher prefetch;
+    private final AppendValidationPrefetcher prefetch;
     private final WatermarkSource confirmed;
     private final @Nullable Page[] pages;
     private final int setMask;
@@ -120,7 +120,7 @@ final class StreamHeadCache {
     /** Creates a cache of {@code capacityBytes}, rounded down to a power of two. */
     StreamHeadCache(
             BucketReader reader,
-            AppendPrefetcher prefetch,
+            AppendValidationPrefetcher prefetch,
             WatermarkSource confirmed,
             long capacityBytes) {
         this.prefetch = prefetch;
@@ -162,7 +162,7 @@ final class StreamHeadCache {
             return headAt(page, slot);
         }
         misses.add(1);
-        ReadHint hint = prefetch.hintOfStream(stream);
+        PrefetchedLookup hint = prefetch.hintOfStream(stream);
         // These two cases read no file, so they skip the slow check for failed page reads.
         if (hint.saysNothingIsThere()) {
             return null;
@@ -170,12 +170,13 @@ final class StreamHeadCache {
         if (hint.number() >= 0 && hint.hasDefaultPartitionKey()) {
             return put(partitionId, stream, headOf(streamId, hint.number()));
         }
-        return MappedPages.read(() -> readHead(partitionId, streamId, stream, requestedKey, hint));
+        return MappedPageGuard.read(
+                () -> readHead(partitionId, streamId, stream, requestedKey, hint));
     }
 
     /**
      * Loads into the CPU cache the slots where these streams are cached, or else where they will be
-     * inserted (see {@link io.sierra.storage.index.Prefetch}).
+     * inserted (see {@link io.sierra.storage.index.IndexPrefetchBatch}).
      */
     void touch(List<StreamKey> streams) {
         long sum = 0;
@@ -212,7 +213,7 @@ final class StreamHeadCache {
             StreamId streamId,
             StreamKey stream,
             PartitionKey requestedKey,
-            ReadHint hint)
+            PrefetchedLookup hint)
             throws IOException {
         FoundEvent found = new FoundEvent();
         long version = reader.lastVersion(stream, hint, found);
@@ -262,7 +263,7 @@ final class StreamHeadCache {
         if (end != null && end.lastVersion() == head.streamVersion()) {
             return true;
         }
-        return MappedPages.read(() -> {
+        return MappedPageGuard.read(() -> {
             try (FrameCursor cursor = reader.cursorOfWriter()) {
                 return reader.hasExpired(cursor, partitionId, streamId, head.streamVersion());
             }
@@ -274,7 +275,7 @@ final class StreamHeadCache {
             throws IOException {
         return head.millis() != UNKNOWN_TIME
                 ? Math.max(millis, head.millis())
-                : MappedPages.read(() -> notBeforeStored(millis, partitionId, streamId));
+                : MappedPageGuard.read(() -> notBeforeStored(millis, partitionId, streamId));
     }
 
     private long notBeforeStored(long millis, int partitionId, StreamId streamId)
@@ -315,7 +316,7 @@ final class StreamHeadCache {
 
     /** Caches a head that was read from disk, unless a failed page read has invalidated it. */
     private StreamHead cache(int partitionId, StreamKey stream, StreamHead head) {
-        MappedPages.throwPendingError();
+        MappedPageGuard.throwPendingError();
         return put(partitionId, stream, head);
     }
 

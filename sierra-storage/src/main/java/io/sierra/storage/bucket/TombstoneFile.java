@@ -1,9 +1,9 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.bucket.ScratchRangeIndex.Range;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.bucket.OffHeapRangeIndex.Range;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.Tombstone;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -28,8 +28,8 @@ final class TombstoneFile implements AutoCloseable {
     private static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
     private static final long NONE = -1;
 
-    private final ScratchSpace records;
-    private final ScratchRangeIndex index;
+    private final OffHeapRecordList records;
+    private final OffHeapRangeIndex index;
     private final long capacity;
 
     /** The lengths, in bytes, of the prefixes of the prefix tombstones. */
@@ -57,9 +57,9 @@ final class TombstoneFile implements AutoCloseable {
     /** What a search looks for: tombstones that may cover a stream's events in a range. */
     record Query(int partitionId, StreamId stream, Range sequences, boolean isExpiry) {}
 
-    TombstoneFile(Supplier<ScratchSpace> spaces, int slots) {
+    TombstoneFile(Supplier<OffHeapRecordList> spaces, int slots) {
         this.records = spaces.get();
-        this.index = new ScratchRangeIndex(spaces.get(), slots);
+        this.index = new OffHeapRangeIndex(spaces.get(), slots);
         this.capacity = (long) slots * TOMBSTONES_PER_SLOT;
     }
 
@@ -85,7 +85,7 @@ final class TombstoneFile implements AutoCloseable {
 
     /** Adds a tombstone to the index, and to the queue unless the tombstone is applied. */
     void add(PendingTombstone pending) throws IOException {
-        Erasure tombstone = pending.tombstone();
+        Tombstone tombstone = pending.tombstone();
         long address = records.append(pending.encode());
         if (tombstone.expiry() instanceof Expiry.Prefix expiry) {
             byte[] prefix = expiry.prefix().getBytes(StandardCharsets.UTF_8);
@@ -93,7 +93,7 @@ final class TombstoneFile implements AutoCloseable {
             remember(expiry.prefix(), prefixes);
             addToIndex(KeyKind.PREFIX, prefix, tombstone, address);
         }
-        for (Erasure part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.byStream()) {
             KeyKind kind = part.expiry() == null ? KeyKind.ERASED_STREAM : KeyKind.TRIMMED_STREAM;
             addToIndex(kind, part.streamId().utf8(), part, address);
             if (kind == KeyKind.TRIMMED_STREAM) {
@@ -112,7 +112,7 @@ final class TombstoneFile implements AutoCloseable {
         }
     }
 
-    private void addToIndex(KeyKind kind, byte[] name, Erasure part, long address)
+    private void addToIndex(KeyKind kind, byte[] name, Tombstone part, long address)
             throws IOException {
         Range sequences = new Range(part.firstSequence(), part.lastSequence());
         index.add(keyOf(kind, part.partitionId(), name, name.length), sequences, address);
@@ -122,7 +122,8 @@ final class TombstoneFile implements AutoCloseable {
     /** Removes the oldest tombstone from the queue, which must not be empty. */
     PendingTombstone take() throws IOException {
         while (true) {
-            long address = lastTaken == NONE ? ScratchSpace.FIRST : records.addressAfter(lastTaken);
+            long address =
+                    lastTaken == NONE ? OffHeapRecordList.FIRST : records.addressAfter(lastTaken);
             PendingTombstone next = read(address);
             lastTaken = address;
             if (!next.isApplied()) {
@@ -144,7 +145,7 @@ final class TombstoneFile implements AutoCloseable {
                 query, address -> address > lastTaken && isQueued.and(test).test(read(address)));
     }
 
-    private boolean search(Query query, ScratchRangeIndex.Visitor visitor) throws IOException {
+    private boolean search(Query query, OffHeapRangeIndex.Visitor visitor) throws IOException {
         Range all = covered.get(query.partitionId);
         if (all == null || !all.overlaps(query.sequences)) {
             return false;
@@ -163,7 +164,7 @@ final class TombstoneFile implements AutoCloseable {
         return hasExpiries && search(KeyKind.TRIMMED_STREAM, nameBytes, query, visitor);
     }
 
-    private boolean search(KeyKind kind, int length, Query query, ScratchRangeIndex.Visitor visitor)
+    private boolean search(KeyKind kind, int length, Query query, OffHeapRangeIndex.Visitor visitor)
             throws IOException {
         long key = keyOf(kind, query.partitionId, query.stream.utf8(), length);
         return index.search(key, query.sequences, visitor);

@@ -1,9 +1,9 @@
 package io.sierra.storage.bucket;
 
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.EventFieldCopier.payloadOf;
 
-import io.sierra.storage.Features;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
@@ -11,9 +11,9 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Loads at startup the tombstones that {@link EraseNotes} does not list as applied. After a restore
- * or a repair, these are all tombstones ever written, so the loader skips each tombstone that is
- * provably applied. Not thread-safe.
+ * Loads at startup the tombstones that {@link CompactionCheckpoint} does not list as applied. After
+ * a restore or a repair, these are all tombstones ever written, so the loader skips each tombstone
+ * that is provably applied. Not thread-safe.
  *
  * <p>A partition's newest tombstone is never skipped. Its compaction removes the obsolete entries
  * of a replica, which the proof does not cover.
@@ -28,7 +28,7 @@ final class TombstoneLoader {
     private final BucketFiles files;
     private final BucketReader reader;
     private final PendingTombstones waiting;
-    private final AppliedTombstoneProver prover;
+    private final TombstoneCompletionChecker prover;
     private final int openSegment;
     private final boolean isChecked;
 
@@ -40,7 +40,7 @@ final class TombstoneLoader {
             BucketFiles files,
             BucketReader reader,
             PendingTombstones waiting,
-            AppliedTombstoneProver prover,
+            TombstoneCompletionChecker prover,
             int openSegment,
             long count) {
         this.files = files;
@@ -61,8 +61,8 @@ final class TombstoneLoader {
             next =
                     reader.scanStream(
                             partitionId,
-                            Erasure.STREAM,
-                            Erasure.keyOf(partitionId),
+                            Tombstone.STREAM,
+                            Tombstone.keyOf(partitionId),
                             new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false),
                             /* count= */ Long.MAX_VALUE,
                             /* watermark= */ Long.MAX_VALUE,
@@ -74,8 +74,8 @@ final class TombstoneLoader {
     }
 
     private void load(EventView event, boolean isNewest) {
-        Erasure tombstone =
-                Erasure.parse(
+        Tombstone tombstone =
+                Tombstone.parse(
                         event.partitionId(),
                         event.streamVersion(),
                         openSegment,
@@ -95,7 +95,7 @@ final class TombstoneLoader {
     }
 
     /** An erasure stays pending on a replica until no obsolete entry can reveal its events. */
-    private boolean mayBeProven(Erasure tombstone) {
-        return tombstone.expiry() != null || !files.features().has(Features.REPLICAS);
+    private boolean mayBeProven(Tombstone tombstone) {
+        return tombstone.expiry() != null || !files.features().has(FormatFeatures.REPLICAS);
     }
 }

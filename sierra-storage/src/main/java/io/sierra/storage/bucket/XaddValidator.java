@@ -1,23 +1,22 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.OrderedTime;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.internal.EntryIdFailures;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.StreamKey;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The Redis rules that {@link AppendValidator} additionally applies to events from {@code XADD}.
- * Such an event is recognized by the encoding of its timestamp, see {@link OrderedTime}.
+ * Such an event is recognized by the encoding of its timestamp, see {@link MonotonicTimestamp}.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class XaddValidator {
@@ -28,12 +27,12 @@ final class XaddValidator {
     }
 
     static boolean appliesTo(NewEvent event) {
-        return OrderedTime.is(event.timestampMillis());
+        return MonotonicTimestamp.is(event.timestampMillis());
     }
 
     /** Returns any event's timestamp without the XADD marker; may be {@link NewEvent#NOW}. */
     static long requestedMillis(NewEvent event) {
-        return OrderedTime.plain(event.timestampMillis());
+        return MonotonicTimestamp.plain(event.timestampMillis());
     }
 
     /**
@@ -44,7 +43,7 @@ final class XaddValidator {
     static @Nullable Failure validateTimestamp(long requestedMillis, long monotonicMillis) {
         return requestedMillis == NewEvent.NOW || requestedMillis == monotonicMillis
                 ? null
-                : OrderedTime.TOO_EARLY;
+                : MonotonicTimestamp.TOO_EARLY;
     }
 
     /**
@@ -85,9 +84,9 @@ final class XaddValidator {
         }
         long lastMillis = heads.notBeforeLast(millis - 1, partitionId, event.streamId(), head);
         if (version <= head.streamVersion()) {
-            return millis > lastMillis ? EntryIdFailures.notNextVersion(millis, version) : conflict;
+            return millis > lastMillis ? XaddIdFailures.notNextVersion(millis, version) : conflict;
         }
-        return millis < lastMillis ? OrderedTime.TOO_EARLY : conflict;
+        return millis < lastMillis ? MonotonicTimestamp.TOO_EARLY : conflict;
     }
 
     /**
@@ -97,10 +96,10 @@ final class XaddValidator {
     boolean existsThroughGroups(int partitionId, NewEvent event, PartitionKey key)
             throws IOException {
         if (!(event.expectedVersion() instanceof ExpectedVersion.Exists)
-                || !PendingStreams.canHaveGroups(event.streamId())) {
+                || !RedisGroupStateStreams.canHaveGroups(event.streamId())) {
             return false;
         }
-        StreamId pending = PendingStreams.of(event.streamId());
+        StreamId pending = RedisGroupStateStreams.of(event.streamId());
         StreamHead head = heads.find(partitionId, pending, StreamKey.of(pending, partitionId), key);
         return head != null && head.partitionKey().equals(key);
     }

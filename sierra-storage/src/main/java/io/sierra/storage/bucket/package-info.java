@@ -1,17 +1,15 @@
 /**
- * A bucket: the partitions that share segment files and a writer. Read {@link BucketStore} first.
+ * Writes, recovers and maintains the log of one <i>bucket</i>: a group of partitions that share
+ * segment files and a writer thread. Start with {@link BucketStore}.
  *
  * <ul>
- *   <li><b>Appends</b>: {@link DeadlineWriter} fires due deadlines first. {@link AppendStager}
- *       detects retries with {@link AppendDeduplicator}, checks versions with {@link
- *       AppendValidator} and {@link StreamHeadCache}, and encodes the frames, which {@link
- *       BucketWriter} writes.
- *   <li><b>Disk space</b>: {@link SegmentAllocator} and {@link SpareSegment} preallocate it.
- *   <li><b>Startup</b>: {@link BucketRecovery} replays the last segment and returns a {@link
- *       Bucket}, which opens once the indexes of the other segments exist.
- *   <li><b>Corruption</b>: {@link SealedSegmentReplayer} finds it, and {@link DamageNotes} records
- *       it.
- *   <li><b>Deletion</b>: {@link SegmentCompactor} rewrites segments without deleted events.
+ *   <li><b>Appends</b>: they enter through {@code AppendPipeline}, {@code AppendStager} validates
+ *       and encodes them, and {@code BucketWriter} writes them.
+ *   <li><b>Startup</b>: {@link BucketRecovery} replays the last segment, and returns a {@link
+ *       Bucket}.
+ *   <li><b>Replication</b>: {@link ReplicatedLogs} stores and reads log entries for the cluster.
+ *   <li><b>Old segments</b>: {@code SegmentCompactor} removes deleted events, {@link
+ *       SegmentCompressor} compresses, and {@link BucketArchiver} moves files to cold storage.
  * </ul>
  */
 @NullMarked

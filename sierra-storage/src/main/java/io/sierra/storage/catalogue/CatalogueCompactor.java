@@ -13,21 +13,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Subtracts expiry deltas from the catalogue files. Files are replaced one by one, oldest first,
- * and the work can be repeated after a crash. No file may be built or merged concurrently.
+ * Removes expired events from the counts in the stream catalogue's files, by subtracting the rows
+ * that {@link ExpiredRowFileStore} has recorded. Files are replaced one by one, oldest first, and
+ * the work can be repeated after a crash. No file may be built or merged concurrently.
  */
 final class CatalogueCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueCompactor.class);
 
     private final Device device;
     private final CatalogueFileSet files;
-    private final ExpiryDeltaStore expired;
+    private final ExpiredRowFileStore expired;
     private final BooleanSupplier cancelled;
 
     CatalogueCompactor(
             Device device,
             CatalogueFileSet files,
-            ExpiryDeltaStore expired,
+            ExpiredRowFileStore expired,
             BooleanSupplier cancelled) {
         this.device = device;
         this.files = files;
@@ -40,10 +41,11 @@ final class CatalogueCompactor {
      *
      * @param held all catalogue files; the compacted segments must not be in part files
      */
-    boolean run(List<ExpiryDeltaStore.DeltaId> ids, List<CatalogueFile> held) throws IOException {
-        Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened = new LinkedHashMap<>();
+    boolean run(List<ExpiredRowFileStore.DeltaId> ids, List<CatalogueFile> held)
+            throws IOException {
+        Map<ExpiredRowFileStore.DeltaId, CatalogueFile> opened = new LinkedHashMap<>();
         try {
-            for (ExpiryDeltaStore.DeltaId id : ids) opened.put(id, expired.open(id));
+            for (ExpiredRowFileStore.DeltaId id : ids) opened.put(id, expired.open(id));
             replaceFiles(opened, held);
             expired.delete(ids);
             return true;
@@ -60,7 +62,7 @@ final class CatalogueCompactor {
     }
 
     private void replaceFiles(
-            Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened, List<CatalogueFile> held)
+            Map<ExpiredRowFileStore.DeltaId, CatalogueFile> opened, List<CatalogueFile> held)
             throws IOException {
         List<CatalogueFile> earlier = new ArrayList<>();
         List<CatalogueFile> written = new ArrayList<>();
@@ -92,11 +94,11 @@ final class CatalogueCompactor {
 
     /** Returns the deltas that have not yet been subtracted from a file. */
     private static List<CatalogueFile> unappliedDeltas(
-            CatalogueFile file, Map<ExpiryDeltaStore.DeltaId, CatalogueFile> opened)
+            CatalogueFile file, Map<ExpiredRowFileStore.DeltaId, CatalogueFile> opened)
             throws CorruptCatalogueException {
         List<CatalogueFile> counted = new ArrayList<>();
         Map<Integer, Long> known = new HashMap<>();
-        for (Map.Entry<ExpiryDeltaStore.DeltaId, CatalogueFile> rows : opened.entrySet()) {
+        for (Map.Entry<ExpiredRowFileStore.DeltaId, CatalogueFile> rows : opened.entrySet()) {
             int segment = rows.getKey().segment();
             if (!file.id().segments().contains(segment)) continue;
             long recorded = known.computeIfAbsent(segment, file::expiredIn);

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An immutable, reference-counted catalogue file. Thread-safe. */
+/**
+ * One immutable file of the stream catalogue, the sorted list of a bucket's streams and event
+ * counts. Reference-counted and thread-safe.
+ */
 final class CatalogueFile extends RefCounted {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogueFile.class);
 

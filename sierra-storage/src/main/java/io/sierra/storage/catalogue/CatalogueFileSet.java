@@ -5,7 +5,7 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.read.SegmentTimes;
+import io.sierra.storage.read.SegmentTimeRanges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,7 +42,7 @@ final class CatalogueFileSet implements AutoCloseable {
     private final UUID storeId;
     private final int bucketId;
     private final BucketIndex index;
-    private final SegmentTimes times;
+    private final SegmentTimeRanges times;
 
     /** The files, oldest first and without overlaps; null until the directory is read. */
     @Published private volatile @Nullable List<CatalogueFile> files;
@@ -54,7 +54,7 @@ final class CatalogueFileSet implements AutoCloseable {
 
     /** Opens the files lazily, so that startup does not wait. Publishes ranges to {@code times}. */
     CatalogueFileSet(
-            Device device, UUID storeId, int bucketId, BucketIndex index, SegmentTimes times) {
+            Device device, UUID storeId, int bucketId, BucketIndex index, SegmentTimeRanges times) {
         this.device = device;
         this.storeId = storeId;
         this.bucketId = bucketId;
@@ -328,7 +328,9 @@ final class CatalogueFileSet implements AutoCloseable {
     private void publishTimes(CatalogueFile file) {
         for (CatalogueRow row : file.summaryRows()) {
             if (row.kind() == CatalogueRowKind.SEGMENT && !file.id().isPart()) {
-                times.set((int) row.number(), new SegmentTimes.Range(row.value(0), row.value(1)));
+                times.set(
+                        (int) row.number(),
+                        new SegmentTimeRanges.Range(row.value(0), row.value(1)));
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.sierra.storage.catalogue;
 
-import io.sierra.storage.index.PacedWriting;
+import io.sierra.storage.index.ThrottledFileWriter;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -49,7 +49,7 @@ final class CatalogueFileWriter {
     private final class WriteOperation {
         private final CatalogueFileId id;
         private final DeviceFile file;
-        private final PacedWriting pacing;
+        private final ThrottledFileWriter pacing;
         private final ByteBuffer block = CatalogueRowBlock.newBuffer();
         private long blockCount;
         private long firstNanos = Long.MAX_VALUE;
@@ -58,7 +58,7 @@ final class CatalogueFileWriter {
         WriteOperation(CatalogueFileId id, DeviceFile file, Supplier<WritePace> pace) {
             this.id = id;
             this.file = file;
-            this.pacing = new PacedWriting(file, pace);
+            this.pacing = new ThrottledFileWriter(file, pace);
         }
 
         void run(RowCursor rows) throws IOException {

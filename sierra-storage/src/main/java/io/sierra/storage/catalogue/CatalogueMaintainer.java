@@ -4,15 +4,15 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.index.MergeLanes;
+import io.sierra.storage.index.MergeScheduler;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.index.WritePace;
-import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
-import io.sierra.storage.selection.internal.SelectionBuilder;
-import io.sierra.storage.selection.internal.SelectionIndex;
+import io.sierra.storage.resources.HeapBudgetPlan;
+import io.sierra.storage.selection.SelectionIndex;
+import io.sierra.storage.selection.SelectionIndexBuilder;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -58,16 +58,16 @@ final class CatalogueMaintainer implements AutoCloseable {
     private final BucketIndex index;
     private final BucketReader reader;
     private final CatalogueFileSet files;
-    private final ExpiryDeltaStore expired;
+    private final ExpiredRowFileStore expired;
     private final BackgroundTask buildTask;
-    private final MergeLanes lanes;
-    private final SelectionMaintainer selections;
+    private final MergeScheduler lanes;
+    private final SelectionIndexMaintainer selections;
 
     /** The end of the index tables when the catalogue last caught up with them. */
     @Published private volatile BucketIndex.TablesEnd caughtUpTo = NOTHING;
 
     /** Expiry deltas to apply, whose segments have been compacted. */
-    private final AtomicReference<List<ExpiryDeltaStore.DeltaId>> toSubtract =
+    private final AtomicReference<List<ExpiredRowFileStore.DeltaId>> toSubtract =
             new AtomicReference<>(List.of());
 
     /** Callback that runs once, at the next change of the files. */
@@ -86,7 +86,7 @@ final class CatalogueMaintainer implements AutoCloseable {
             BucketIndex index,
             BucketReader reader,
             CatalogueFileSet files,
-            ExpiryDeltaStore expired) {
+            ExpiredRowFileStore expired) {
         this.device = device;
         this.expired = expired;
         this.storeId = storeId;
@@ -94,7 +94,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         this.index = index;
         this.reader = reader;
         this.files = files;
-        selections = new SelectionMaintainer(device, storeId, bucketId, index, reader, files);
+        selections = new SelectionIndexMaintainer(device, storeId, bucketId, index, reader, files);
         String name = "the stream list of bucket " + bucketId;
         IndexOptions options = index.options();
         buildTask =
@@ -143,7 +143,7 @@ final class CatalogueMaintainer implements AutoCloseable {
     }
 
     /** Schedules these expiry deltas to be applied and then deleted. */
-    void subtract(List<ExpiryDeltaStore.DeltaId> ids) {
+    void subtract(List<ExpiredRowFileStore.DeltaId> ids) {
         toSubtract.set(ids);
         buildTask.request();
     }
@@ -156,13 +156,13 @@ final class CatalogueMaintainer implements AutoCloseable {
 
     /** Applies the pending deltas if possible; returns true if files must be rebuilt instead. */
     private boolean compact() throws IOException {
-        List<ExpiryDeltaStore.DeltaId> requested = toSubtract.get();
+        List<ExpiredRowFileStore.DeltaId> requested = toSubtract.get();
         if (requested.isEmpty()) return false;
         isCompacting = true;
         if (merges.get() > 0) return false; // the last merge to finish retries
         try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
             if (!held.isComplete() || !files.hasWhole(requested.getLast().segment())) return false;
-            List<ExpiryDeltaStore.DeltaId> ids =
+            List<ExpiredRowFileStore.DeltaId> ids =
                     expired.list().stream().filter(requested::contains).toList();
             if (!new CatalogueCompactor(device, files, expired, buildTask::isClosed)
                     .run(ids, held.files())) {
@@ -216,10 +216,11 @@ final class CatalogueMaintainer implements AutoCloseable {
             CatalogueFileId.FilePosition place, boolean isLast, long[] frames, WritePace pace)
             throws IOException {
         int segment = place.segment();
-        SegmentRowScanner scanner = new SegmentRowScanner(segment, buildTask::isClosed);
+        SegmentCatalogueRowBuilder scanner =
+                new SegmentCatalogueRowBuilder(segment, buildTask::isClosed);
         if (place.part() < MAX_PARTS)
-            scanner.limitTo(HeapPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_EVENT);
-        SelectionBuilder events = new SelectionBuilder();
+            scanner.limitTo(HeapBudgetPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_EVENT);
+        SelectionIndexBuilder events = new SelectionIndexBuilder();
         EventRowAggregator rows;
         try (FrameCursor cursor = reader.cursor()) {
             rows = scanner.read(frames, cursor, events);
@@ -246,7 +247,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         RowCursor marked;
         try (CatalogueFileSet.FileSnapshot held = files.snapshot()) {
             if (!held.end().equals(place)) return; // an earlier file was dropped
-            marked = StreamStartMarker.mark(rows, held, _ -> false, reader);
+            marked = FirstStreamRowFlagger.mark(rows, held, _ -> false, reader);
         } catch (CorruptCatalogueException e) {
             replace(e);
             return;
@@ -265,7 +266,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         return new CatalogueFileId(storeId, bucketId, range.first(), range.last());
     }
 
-    private final class MergeableFiles implements MergeLanes.Merged {
+    private final class MergeableFiles implements MergeScheduler.Merged {
         @Override
         public List<SegmentRange> ranges() {
             return files.ids().stream()

@@ -1,6 +1,6 @@
 package io.sierra.storage.catalogue;
 
-import io.sierra.storage.read.EventTally;
+import io.sierra.storage.read.EventCountAccumulator;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -8,8 +8,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A catalogue row: a key and its values. Rows compare by key only: kind, name, then number, all
- * unsigned. A row is a view of its stored bytes, so a merge copies most rows without decoding them.
+ * One row of the stream catalogue, such as a stream with its event count: a key and its values.
+ * Rows compare by key only: kind, name, then number, all unsigned. A row is a view of its stored
+ * bytes, so a merge copies most rows without decoding them.
  */
 final class CatalogueRow implements Comparable<CatalogueRow> {
     static final byte[] NO_NAME = {};
@@ -68,7 +69,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
      * partition.
      */
     static long day(long timestampNanos, int partitionId) {
-        return (EventTally.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
+        return (EventCountAccumulator.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
     }
 
     CatalogueRowKind kind() {
@@ -96,7 +97,10 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return Short.toUnsignedInt((short) number());
     }
 
-    /** Returns the day of a {@link CatalogueRowKind#DAY} row; see {@link EventTally#dayOf}. */
+    /**
+     * Returns the day of a {@link CatalogueRowKind#DAY} row; see {@link
+     * EventCountAccumulator#dayOf}.
+     */
     long day() {
         return (number() >>> Short.SIZE) - DAY_BIAS;
     }

@@ -7,8 +7,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the rows of one catalogue file after subtracting expiry deltas. A row with no events
- * left is dropped. A stream whose rows in all earlier files were dropped now starts in this file.
+ * Computes the rows of one stream catalogue file after subtracting the counts of events that have
+ * expired. A row with no events left is dropped. A stream whose rows in all earlier files were
+ * dropped now starts in this file.
  */
 final class CatalogueRowSubtractor {
     private final CatalogueFile file;

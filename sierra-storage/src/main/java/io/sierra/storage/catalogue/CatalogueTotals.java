@@ -2,10 +2,9 @@ package io.sierra.storage.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamNameRange;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Comparator;
@@ -14,8 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The counts in a bucket's catalogue files, for a tool that runs beside the server. */
-@Internal
+/**
+ * Reads event and stream counts directly from a bucket's catalogue files, for {@code sierradb
+ * stats}, which runs outside the server.
+ */
 public final class CatalogueTotals {
     private final Map<Integer, Long> ends = new HashMap<>();
     private final Map<Integer, Long> events = new HashMap<>();
@@ -74,7 +75,7 @@ public final class CatalogueTotals {
     /** Adds the events of a prefix by partition, and returns the number of its streams. */
     private static long count(CatalogueFile file, byte[] prefix, Map<Integer, Long> found)
             throws IOException {
-        StreamRange range = new StreamRange(prefix, CatalogueRow.NO_NAME);
+        StreamNameRange range = new StreamNameRange(prefix, CatalogueRow.NO_NAME);
         RowCursor rows = file.rowsFrom(CatalogueRow.of(CatalogueRowKind.STREAM, prefix, 0));
         long streams = 0;
         for (var row = rows.next(); row != null && range.hasPrefix(row.name()); row = rows.next()) {

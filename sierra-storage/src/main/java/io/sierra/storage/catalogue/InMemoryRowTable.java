@@ -62,7 +62,7 @@ final class InMemoryRowTable {
             var _ =
                     reader.scanPartition(
                             id,
-                            new ScanRange(first, end - 1, /* isBackwards= */ false),
+                            ScanRange.ascending(first, end - 1),
                             Long.MAX_VALUE,
                             end,
                             event -> {
@@ -73,7 +73,7 @@ final class InMemoryRowTable {
         }
         RowCursor sorted =
                 !ends.isEmpty() && mayHaveExpired.getAsBoolean()
-                        ? StreamStartMarker.mark(added, files, rows::containsKey, reader)
+                        ? FirstStreamRowFlagger.mark(added, files, rows::containsKey, reader)
                         : added.cursor();
         for (CatalogueRow row = sorted.next(); row != null; row = sorted.next()) {
             CatalogueRow own = row.copy();

@@ -4,9 +4,10 @@ import java.util.TreeSet;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /**
- * Builds a file's prefix sums of streams and events, so that counting any name range reads only a
- * few blocks at each end. Blocks form groups. The file ends with one {@link CatalogueRowKind#SUM}
- * row for each group after the first and each partition that has streams before that group.
+ * Builds the running totals (prefix sums) of streams and events in a stream catalogue file, so that
+ * counting any range of stream names reads only a few blocks at each end. The file's blocks are
+ * divided into groups. The file ends with one {@link CatalogueRowKind#SUM} row for each group after
+ * the first and each partition that has streams before that group.
  */
 final class PrefixSumBuilder {
     /** Number of blocks per group, for up to {@link #PARTITIONS} partitions. */

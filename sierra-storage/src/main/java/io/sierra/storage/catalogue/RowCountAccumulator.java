@@ -1,9 +1,9 @@
 package io.sierra.storage.catalogue;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.storage.read.CountRefusedException;
+import io.sierra.storage.read.CountTooExpensiveException;
+import io.sierra.storage.read.EventCountAccumulator;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.EventTally;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * in the in-memory table, so rows with the same key need not be merged first.
  */
 final class RowCountAccumulator {
-    private final EventTally tally = new EventTally();
+    private final EventCountAccumulator tally = new EventCountAccumulator();
     private final IntPredicate partitions;
 
     /** The row kind that holds the requested grouping; null if the count is not grouped. */
@@ -86,7 +86,7 @@ final class RowCountAccumulator {
         tally.add(-streams, -events);
     }
 
-    EventCounts counts() throws CountRefusedException {
+    EventCounts counts() throws CountTooExpensiveException {
         return tally.counts();
     }
 }

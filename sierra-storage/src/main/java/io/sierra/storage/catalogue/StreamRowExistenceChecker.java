@@ -3,7 +3,10 @@ package io.sierra.storage.catalogue;
 import java.io.IOException;
 import java.util.List;
 
-/** Tests whether any of a set of files has a row for a stream. Probe in ascending key order. */
+/**
+ * Tests whether any of a set of catalogue files lists a stream. Streams must be tested in ascending
+ * key order.
+ */
 final class StreamRowExistenceChecker {
     private final List<CatalogueFile.RowFinder> finders;
 

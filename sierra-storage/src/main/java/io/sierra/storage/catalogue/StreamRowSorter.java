@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.agrona.collections.IntArrayList;
 
 /**
- * Buffers one encoded row for each run of events of one stream, and sorts the rows by name. Names
- * tend to differ soon after a common prefix, so they are radix-sorted a few bytes at a time, packed
- * into longs.
+ * Sorts the stream catalogue's rows by stream name while they are being built. It buffers one
+ * encoded row for each sequence of consecutive events of one stream. Names tend to differ soon
+ * after a common prefix, so they are radix-sorted a few bytes at a time, packed into longs.
  */
 final class StreamRowSorter {
     /** Low bits of a sort key, which hold the row index. The rest holds name bytes and a length. */

@@ -1,25 +1,26 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.Features;
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
-import io.sierra.storage.check.Finding.Kind;
-import io.sierra.storage.check.Finding.Loss;
+import io.sierra.storage.bucket.MissingBucketPlaceholderDevice;
+import io.sierra.storage.check.StoreCheckFinding.Kind;
+import io.sierra.storage.check.StoreCheckFinding.Loss;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
+import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.CompressedSegment;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.log.Gap;
 import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.PartitionLogGap;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Checkpoint;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -32,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketCheck implements LogWalk.Listener {
     private final StoreFiles files;
-    private final ScrubExtent extent;
+    private final ScrubEndOffsetResolver extent;
     private final int bucketId;
-    private final CheckListener listener;
+    private final StoreCheckListener listener;
     private final LogFindingCollector logs;
-    private final ExpiryTracker gone;
+    private final ExpiredEventTracker gone;
     private LogWalk walk;
     private final Set<Integer> offline = new HashSet<>();
 
@@ -67,23 +68,23 @@ final class BucketCheck implements LogWalk.Listener {
      */
     BucketCheck(
             StoreFiles files,
-            ScrubExtent extent,
+            ScrubEndOffsetResolver extent,
             int bucketId,
             @Nullable SegmentIndexVerifier indexes,
             boolean running,
-            CheckListener listener) {
+            StoreCheckListener listener) {
         this.files = files;
         this.extent = extent;
         this.bucketId = bucketId;
         this.indexes = indexes;
-        this.gone = indexes == null ? new ExpiryTracker() : indexes.gone();
+        this.gone = indexes == null ? new ExpiredEventTracker() : indexes.gone();
         this.running = running;
         this.listener = listener;
         this.logs = new LogFindingCollector(files, bucketId);
         this.walk = new LogWalk(files.partitionIds(bucketId), this);
     }
 
-    CheckCounts run() throws IOException {
+    StoreCheckTotals run() throws IOException {
         List<SegmentFile> list =
                 indexes == null ? files.segmentsToScrub(bucketId) : files.segments(bucketId);
         lastSegment = list.size() - 1;
@@ -92,7 +93,7 @@ final class BucketCheck implements LogWalk.Listener {
             if (!segment.isUnexamined()) {
                 SegmentFile part = indexes == null ? extent.of(segment) : segment;
                 check(part);
-                if (ScrubExtent.endsAtDurableEnd(part)) {
+                if (ScrubEndOffsetResolver.endsAtDurableEnd(part)) {
                     break; // a segment that was begun meanwhile would not continue this part
                 }
             } else if (canBeginAt(list.get(number + 1))) {
@@ -113,7 +114,7 @@ final class BucketCheck implements LogWalk.Listener {
         return counts(streams);
     }
 
-    CheckCounts run(int segmentNumber) throws IOException {
+    StoreCheckTotals run(int segmentNumber) throws IOException {
         List<SegmentFile> list = files.segmentsToScrub(bucketId);
         if (list.get(segmentNumber).isUnexamined()) {
             list = files.segments(bucketId); // a read found corruption in cold storage
@@ -129,8 +130,8 @@ final class BucketCheck implements LogWalk.Listener {
         return counts(/* streams= */ 0);
     }
 
-    private CheckCounts counts(long streams) {
-        return new CheckCounts(
+    private StoreCheckTotals counts(long streams) {
+        return new StoreCheckTotals(
                 1, segments, frames, events - gone.marked(), streams, bytes, gone.count());
     }
 
@@ -140,7 +141,7 @@ final class BucketCheck implements LogWalk.Listener {
      */
     private void reportExpiryWithoutTombstone(int segmentsRead) throws IOException {
         if (gone.uncoveredGoneFrames().isEmpty()
-                || files.meta().features().contains(Features.REPLICAS)
+                || files.meta().features().contains(FormatFeatures.REPLICAS)
                 || (running && files.segments(bucketId).size() > segmentsRead)) {
             return;
         }
@@ -166,7 +167,7 @@ final class BucketCheck implements LogWalk.Listener {
                         && !walk.isWhole(partitionId))) {
             listener.noted(text);
         } else {
-            listener.found(new Finding(Kind.NOTE, file, 0, text, List.of()));
+            listener.found(new StoreCheckFinding(Kind.NOTE, file, 0, text, List.of()));
         }
     }
 
@@ -177,9 +178,10 @@ final class BucketCheck implements LogWalk.Listener {
             case MISSING -> {
                 String problem =
                         files.isMissing(bucketId)
-                                ? MissingBucketDevice.describeLoss(files.device(), bucketId)
+                                ? MissingBucketPlaceholderDevice.describeLoss(
+                                        files.device(), bucketId)
                                 : file + stateOf(segment);
-                walk.noteDamage(DamagedRange.atHead(segment.id(), problem));
+                walk.noteDamage(CorruptRange.atHead(segment.id(), problem));
             }
             case NOT_BEGUN -> {
                 if (!running) {
@@ -217,7 +219,7 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void checkFrames(SegmentFile segment) throws IOException {
         SegmentId id = segment.id();
-        DamagedRange header = files.headerDamage(id);
+        CorruptRange header = files.headerDamage(id);
         if (header != null) {
             walk.noteDamage(header);
         }
@@ -238,7 +240,7 @@ final class BucketCheck implements LogWalk.Listener {
         }
         if (firstCorruptOffset >= 0) {
             listener.metDamage(id, firstCorruptOffset);
-        } else if (files.meta().features().contains(Features.COMPRESSED)) {
+        } else if (files.meta().features().contains(FormatFeatures.COMPRESSED)) {
             checkRedundancy(id);
         }
         walk.endSegment(
@@ -283,7 +285,7 @@ final class BucketCheck implements LogWalk.Listener {
         if (!segment.hasFrames()) {
             return;
         }
-        try (FrameSearch search = files.lookInto(segment.id())) {
+        try (ValidFrameFinder search = files.lookInto(segment.id())) {
             if (search.checkpoint() != null) {
                 long counted = frames;
                 walk.follow(search.frame());
@@ -309,7 +311,7 @@ final class BucketCheck implements LogWalk.Listener {
             frame.checkpoint().forEach(position -> onPosition(frame, position));
         } else if (frame.fileOffset() == SegmentHeader.LENGTH_BYTES) {
             walk.noteDamage(
-                    DamagedRange.atHead(
+                    CorruptRange.atHead(
                             frame.segment(),
                             "%s at offset %d: first frame should be CHECKPOINT but is %s"
                                     .formatted(frame.file(), frame.fileOffset(), frame.kind())));
@@ -328,7 +330,7 @@ final class BucketCheck implements LogWalk.Listener {
         frames++;
     }
 
-    private void onPosition(FrameReader checkpoint, Checkpoint.Position position) {
+    private void onPosition(FrameReader checkpoint, SegmentCheckpoint.Position position) {
         int id = position.partitionId();
         // Offline flags in the first segment read are taken as given.
         if (belongsToBucket(checkpoint, id)
@@ -356,7 +358,7 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     @Override
-    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+    public void onConfirmed(int partitionId, UncommittedEntry entry) {
         gone.onConfirmed(partitionId, entry);
         if (contents != null) {
             entry.addTo(contents, partitionId);
@@ -366,7 +368,7 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     @Override
-    public void onDamage(DamagedRange damage) {
+    public void onDamage(CorruptRange damage) {
         logs.onDamage(damage);
         isIntact = false;
         if (firstCorruptOffset < 0 && damage.start() > 0) {
@@ -375,7 +377,7 @@ final class BucketCheck implements LogWalk.Listener {
     }
 
     @Override
-    public void onGap(Gap gap) {
+    public void onGap(PartitionLogGap gap) {
         logs.onGap(gap);
         // A gap at a checkpoint means a loss in the previous segment.
         isIntact &= FrameLocation.fileOffset(gap.location()) == SegmentHeader.LENGTH_BYTES;
@@ -383,21 +385,21 @@ final class BucketCheck implements LogWalk.Listener {
 
     private void verifyIndex(SegmentFile segment) throws IOException {
         int number = segment.id().segmentNumber();
-        verify(new IndexCheck.Run(number, number));
+        verify(new SegmentRange(number, number));
     }
 
     private void verifyRuns() throws IOException {
-        for (IndexCheck.Run run : indexCheck().runs()) {
+        for (SegmentRange run : indexCheck().runs()) {
             verify(run);
         }
     }
 
-    private void verify(IndexCheck.Run run) throws IOException {
+    private void verify(SegmentRange run) throws IOException {
         for (IndexCheck.Problem problem : indexCheck().verifyChecksums(run, this::onRead)) {
             // A missing index is not written yet, or was merged and deleted.
             if (!problem.missing()) {
                 listener.found(SegmentIndexVerifier.findingOf(files, problem));
-                listener.badIndex(bucketId, run.firstSegment(), run.lastSegment());
+                listener.badIndex(bucketId, run.first(), run.last());
             }
         }
     }

@@ -1,16 +1,16 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.index.EventSink;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.index.ScannedIndex;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.IndexInputSink;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.index.TemporarySegmentIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Builds a segment's expected index from its committed entries, and finds duplicate versions. */
-final class ExpectedIndexBuilder implements EventSink {
-    private final ScannedIndex index;
+final class ExpectedIndexBuilder implements IndexInputSink {
+    private final TemporarySegmentIndex index;
     private final List<DuplicateVersion> duplicates = new ArrayList<>();
     private boolean fits = true;
     private long events;
@@ -18,7 +18,7 @@ final class ExpectedIndexBuilder implements EventSink {
 
     private record DuplicateVersion(Event event, long expected) {}
 
-    ExpectedIndexBuilder(ScannedIndex index) {
+    ExpectedIndexBuilder(TemporarySegmentIndex index) {
         this.index = index;
     }
 
@@ -49,7 +49,7 @@ final class ExpectedIndexBuilder implements EventSink {
         }
     }
 
-    ScannedIndex index() {
+    TemporarySegmentIndex index() {
         return index;
     }
 

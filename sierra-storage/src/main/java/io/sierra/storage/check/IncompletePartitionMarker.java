@@ -1,15 +1,14 @@
 package io.sierra.storage.check;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 
 /**
- * Marks a partition that was restored without its newest events, which may include the tombstones
- * of its expired events.
+ * A marker that records that a partition was restored without its newest events. These may include
+ * tombstones (deletion records), so the partition can have expired events that no tombstone
+ * explains.
  */
-@Internal
 public final class IncompletePartitionMarker {
     private static final String PREFIX = "ends-early-";
 

@@ -1,9 +1,9 @@
 package io.sierra.storage.check;
 
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ final class LiveStreamCounter {
     }
 
     private void read(int segment, Map<Long, List<LastEvent>> frames) throws IOException {
-        try (FrameSearch search = files.lookInto(files.segment(bucketId, segment))) {
+        try (ValidFrameFinder search = files.lookInto(files.segment(bucketId, segment))) {
             for (Map.Entry<Long, List<LastEvent>> frame : frames.entrySet()) {
                 if (search.look(frame.getKey()) == FrameReader.Verdict.VALID) {
                     for (LastEvent event : frame.getValue()) {

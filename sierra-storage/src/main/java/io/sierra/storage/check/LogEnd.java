@@ -1,11 +1,12 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.index.EventSink;
+import io.sierra.storage.index.IndexInputSink;
 import io.sierra.storage.log.LogWalk;
-import io.sierra.storage.log.UnconfirmedEntry;
-import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,35 +21,36 @@ import org.jspecify.annotations.Nullable;
  * @param positions the positions of the non-empty partitions, by ascending id
  * @param damages the corrupt ranges found while scanning to the end
  */
-public record LogEnd(long fileOffset, Collection<Position> positions, List<Damage> damages) {
+public record LogEnd(long fileOffset, Collection<Position> positions, List<CorruptRange> damages) {
 
     /** Creates an end that is known without reading the segment. */
     public static LogEnd of(long fileOffset, Collection<Position> positions) {
         return new LogEnd(fileOffset, positions, List.of());
     }
 
-    /** Reads a segment from its first to its last valid frame, and closes the scan. */
-    public static LogEnd scan(FrameScan scan) throws IOException {
-        return scan(scan, null);
+    /** Reads a segment from its first to its last valid frame, and closes the walk. */
+    public static LogEnd scan(FrameWalk frames) throws IOException {
+        return scan(frames, null);
     }
 
-    /** Like {@link #scan(FrameScan)}, and passes the events in the logs to {@code events}. */
-    public static LogEnd scan(FrameScan scan, @Nullable EventSink events) throws IOException {
+    /** Like {@link #scan(FrameWalk)}, and passes the events in the logs to {@code events}. */
+    public static LogEnd scan(FrameWalk frames, @Nullable IndexInputSink events)
+            throws IOException {
         PositionTracker reader = new PositionTracker(events);
-        try (scan) {
-            reader.walk.read(scan.frames);
+        try (frames) {
+            reader.walk.read(frames);
         }
         reader.walk.endSegment(null);
-        return reader.endAt(scan.fileOffset());
+        return reader.endAt(frames.fileOffset());
     }
 
     /** Tracks the log position of every partition that occurs in a segment. */
     static final class PositionTracker implements LogWalk.Listener {
         final LogWalk walk = new LogWalk(List.of(), this);
-        private final @Nullable EventSink events;
-        private final List<Damage> damages = new ArrayList<>();
+        private final @Nullable IndexInputSink events;
+        private final List<CorruptRange> damages = new ArrayList<>();
 
-        PositionTracker(@Nullable EventSink events) {
+        PositionTracker(@Nullable IndexInputSink events) {
             this.events = events;
         }
 
@@ -70,12 +72,12 @@ public record LogEnd(long fileOffset, Collection<Position> positions, List<Damag
         }
 
         @Override
-        public void onDamage(DamagedRange damage) {
-            damages.add(Damage.of(damage));
+        public void onDamage(CorruptRange damage) {
+            damages.add(damage);
         }
 
         @Override
-        public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        public void onConfirmed(int partitionId, UncommittedEntry entry) {
             try {
                 if (events != null) {
                     entry.addTo(events, partitionId);

@@ -1,11 +1,11 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.check.Finding.Kind;
-import io.sierra.storage.check.Finding.Loss;
-import io.sierra.storage.check.Finding.LostVersions;
+import io.sierra.storage.check.StoreCheckFinding.Kind;
+import io.sierra.storage.check.StoreCheckFinding.Loss;
+import io.sierra.storage.check.StoreCheckFinding.LostVersions;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.log.Gap;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.log.PartitionLogGap;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import java.util.ArrayList;
@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Collects a bucket's log findings, and attributes missing events to the corrupt ranges. */
+/**
+ * Collects the problems that a store check finds in a bucket's log, and works out which events were
+ * lost in each corrupt range.
+ */
 final class LogFindingCollector {
     /** The number of streams that a finding names; further streams are only counted. */
     private static final int MAX_NAMED_STREAMS = 20;
@@ -23,7 +26,7 @@ final class LogFindingCollector {
     private final Map<Integer, Long> unnamedEvents = new HashMap<>();
 
     private final List<PendingFinding> findings = new ArrayList<>();
-    private final Map<DamagedRange, PendingFinding> causes = new HashMap<>();
+    private final Map<CorruptRange, PendingFinding> causes = new HashMap<>();
     private final StoreFiles files;
     private final int bucketId;
 
@@ -68,7 +71,7 @@ final class LogFindingCollector {
         this.bucketId = bucketId;
     }
 
-    void onDamage(DamagedRange damage) {
+    void onDamage(CorruptRange damage) {
         long head = FrameLocation.pack(damage.segmentNumber(), 0);
         boolean continuesHeaderCorruption =
                 damage.start() == SegmentHeader.LENGTH_BYTES
@@ -85,7 +88,7 @@ final class LogFindingCollector {
     }
 
     /** Attributes the missing events to the last corrupt range before the gap, or to the gap. */
-    void onGap(Gap gap) {
+    void onGap(PartitionLogGap gap) {
         long first = gap.last().nextSequence();
         long end = gap.next().nextSequence();
         PendingFinding cause =
@@ -153,10 +156,10 @@ final class LogFindingCollector {
     }
 
     /** Returns all findings. Call after the last log entry. */
-    List<Finding> end() {
+    List<StoreCheckFinding> end() {
         causes.forEach((damage, finding) -> {
             // No later entry reveals the loss of a partition's last entry.
-            DamagedRange.Header entry = damage.entry();
+            CorruptRange.Header entry = damage.entry();
             if (entry != null && finding.losses.isEmpty()) {
                 finding.losses.add(
                         new Loss(entry.partitionId(), entry.firstSequence(), entry.endSequence()));
@@ -164,7 +167,7 @@ final class LogFindingCollector {
         });
         return findings.stream()
                 .map(finding ->
-                        new Finding(
+                        new StoreCheckFinding(
                                 Kind.DATA,
                                 finding.file,
                                 FrameLocation.fileOffset(finding.location),

@@ -1,11 +1,12 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.index.CheckedRun;
 import io.sierra.storage.index.IndexCheck;
-import io.sierra.storage.index.LiveEntries;
-import io.sierra.storage.index.ScannedIndex;
-import io.sierra.storage.index.SegmentDigests;
-import io.sierra.storage.index.Sources;
+import io.sierra.storage.index.MergedIndexView;
+import io.sierra.storage.index.SegmentIndexDigests;
+import io.sierra.storage.index.SegmentRange;
+import io.sierra.storage.index.StaleIndexCheck;
+import io.sierra.storage.index.TemporarySegmentIndex;
+import io.sierra.storage.index.VerifiedMergedIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +17,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Compares a bucket's runs (merged indexes) with its frames, using {@link SegmentDigests}. */
+/**
+ * Checks that a bucket's merged indexes (runs), each of which covers several segments, match the
+ * events in those segments. The comparison uses {@link SegmentIndexDigests}.
+ */
 final class MergedIndexVerifier {
     /** Attempts to open a merged index that seems corrupt, as a server may be replacing it. */
     private static final int ATTEMPTS = 3;
@@ -24,29 +28,29 @@ final class MergedIndexVerifier {
     private final StoreFiles files;
     private final int bucketId;
     private final IndexCheck check;
-    private final Sources sources;
-    private final ExpiryTracker gone;
+    private final MergedIndexView sources;
+    private final ExpiredEventTracker gone;
     private final boolean running;
-    private final CheckListener listener;
+    private final StoreCheckListener listener;
 
     /** The digests of the segments that have lost no entries. */
     private final Map<Integer, Long> digests = new HashMap<>();
 
     /** The merged indexes opened so far; the value is empty if corrupt or incomplete. */
-    private final Map<IndexCheck.Run, Optional<CheckedRun>> seen = new HashMap<>();
+    private final Map<SegmentRange, Optional<VerifiedMergedIndex>> seen = new HashMap<>();
 
     /** The merged indexes that were reported as corrupt. */
-    private final Set<IndexCheck.Run> bad = new HashSet<>();
+    private final Set<SegmentRange> bad = new HashSet<>();
 
     /** Adds valid runs to {@code sources}. A {@code running} server may merge and delete runs. */
     MergedIndexVerifier(
             StoreFiles files,
             int bucketId,
             IndexCheck check,
-            Sources sources,
-            ExpiryTracker gone,
+            MergedIndexView sources,
+            ExpiredEventTracker gone,
             boolean running,
-            CheckListener listener) {
+            StoreCheckListener listener) {
         this.files = files;
         this.bucketId = bucketId;
         this.check = check;
@@ -57,17 +61,17 @@ final class MergedIndexVerifier {
     }
 
     /** Records the digest of an intact segment, from the index built from its frames. */
-    void note(ScannedIndex index) throws IOException {
+    void note(TemporarySegmentIndex index) throws IOException {
         int segment = index.segmentNumber();
-        long digest = SegmentDigests.of(index);
+        long digest = SegmentIndexDigests.of(index);
         digests.put(segment, digest);
         if (!gone.mayHaveSurplusEntries(segment)) return;
-        for (IndexCheck.Run run : runsOf(segment)) { // digests cannot validate a stale run
-            CheckedRun checked = open(run).orElse(null);
+        for (SegmentRange run : runsOf(segment)) { // digests cannot validate a stale run
+            VerifiedMergedIndex checked = open(run).orElse(null);
             if (checked != null
                     && !checked.has(segment, digest)
                     && !bad.contains(run)
-                    && !LiveEntries.areIn(checked, index)
+                    && !StaleIndexCheck.areIn(checked, index)
                     && !isRewritten(segment)) {
                 report(run, check.differenceOf(checked.segments(), segment));
             }
@@ -87,8 +91,9 @@ final class MergedIndexVerifier {
     boolean useRunFor(int segment) throws IOException {
         Long digest = digests.get(segment);
         if (digest == null) return false;
-        for (IndexCheck.Run run : runsOf(segment)) {
-            Optional<CheckedRun> found = open(run).filter(checked -> checked.has(segment, digest));
+        for (SegmentRange run : runsOf(segment)) {
+            Optional<VerifiedMergedIndex> found =
+                    open(run).filter(checked -> checked.has(segment, digest));
             if (found.isPresent()) {
                 found.get().use(segment);
                 return true;
@@ -99,9 +104,9 @@ final class MergedIndexVerifier {
 
     /** Reports every run that differs from the frames. Call after all segments were recorded. */
     void compareAll() throws IOException {
-        for (IndexCheck.Run run : check.runs()) {
-            CheckedRun checked = open(run).orElse(null);
-            for (int segment = run.firstSegment(); segment <= run.lastSegment(); segment++) {
+        for (SegmentRange run : check.runs()) {
+            VerifiedMergedIndex checked = open(run).orElse(null);
+            for (int segment = run.first(); segment <= run.last(); segment++) {
                 Long digest = digests.get(segment);
                 if (checked != null
                         && digest != null
@@ -117,15 +122,15 @@ final class MergedIndexVerifier {
     }
 
     /** Returns a segment's runs, first those already mapped, which a server may have deleted. */
-    private List<IndexCheck.Run> runsOf(int segment) throws IOException {
+    private List<SegmentRange> runsOf(int segment) throws IOException {
         return Stream.concat(seen.keySet().stream(), check.runs().stream())
-                .filter(run -> run.firstSegment() <= segment && segment <= run.lastSegment())
+                .filter(run -> run.contains(segment))
                 .distinct()
                 .toList();
     }
 
-    private Optional<CheckedRun> open(IndexCheck.Run run) throws IOException {
-        Optional<CheckedRun> known = seen.get(run);
+    private Optional<VerifiedMergedIndex> open(SegmentRange run) throws IOException {
+        Optional<VerifiedMergedIndex> known = seen.get(run);
         if (known != null) return known;
         List<IndexCheck.Problem> problems = new ArrayList<>();
         known = Optional.ofNullable(check.open(run, sources, problems, listener::read));
@@ -149,9 +154,9 @@ final class MergedIndexVerifier {
         return known;
     }
 
-    private void report(IndexCheck.Run run, IndexCheck.Problem problem) {
+    private void report(SegmentRange run, IndexCheck.Problem problem) {
         bad.add(run);
         listener.found(SegmentIndexVerifier.findingOf(files, problem));
-        listener.badIndex(bucketId, run.firstSegment(), run.lastSegment());
+        listener.badIndex(bucketId, run.first(), run.last());
     }
 }

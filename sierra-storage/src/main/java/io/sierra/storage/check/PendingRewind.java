@@ -2,10 +2,9 @@ package io.sierra.storage.check;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.io.ChecksummedFile;
+import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.internal.ChecksummedFile;
-import io.sierra.storage.io.internal.CorruptFileException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,14 +14,14 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Records that partitions have lost their newest events, until the server has rewound the
- * checkpoints of all consumers. Stored before any new event can reuse a sequence.
+ * A durable record that consumer checkpoints must be rewound, because partitions have lost their
+ * newest events and will reuse those sequences. It is stored before any new event can reuse a
+ * sequence, and kept until the server has rewound all consumers.
  *
  * @param millis when the loss was accepted; also identifies the rewind
  * @param ends the first sequence that new events may reuse, by partition id
  * @param finished the partitions whose checkpoint streams are rewound
  */
-@Internal
 public record PendingRewind(long millis, Map<Integer, Long> ends, Set<Integer> finished) {
 
     private static final Pattern NAME = Pattern.compile("cut-\\d+\\.json");

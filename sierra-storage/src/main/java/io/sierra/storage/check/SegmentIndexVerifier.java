@@ -1,20 +1,20 @@
 package io.sierra.storage.check;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.check.Finding.Kind;
-import io.sierra.storage.check.Finding.LostVersions;
-import io.sierra.storage.index.Bookmarks;
+import io.sierra.storage.check.StoreCheckFinding.Kind;
+import io.sierra.storage.check.StoreCheckFinding.LostVersions;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexCheck;
 import io.sierra.storage.index.IndexCheck.Problem;
-import io.sierra.storage.index.IndexCheck.Run;
-import io.sierra.storage.index.ScannedIndex;
-import io.sierra.storage.index.Sources;
-import io.sierra.storage.io.Scratch;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.index.MergedIndexView;
+import io.sierra.storage.index.RecoveryBookmarkFiles;
+import io.sierra.storage.index.SegmentRange;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.index.TemporarySegmentIndex;
+import io.sierra.storage.io.ScratchDirectory;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -38,34 +38,34 @@ final class SegmentIndexVerifier implements AutoCloseable {
     private final StoreFiles files;
     private final int bucketId;
     private final boolean running;
-    private final CheckListener listener;
-    private final Scratch scratch;
+    private final StoreCheckListener listener;
+    private final ScratchDirectory scratch;
     private final IndexCheck check;
     private final long heapBytes;
-    private final Sources sources;
+    private final MergedIndexView sources;
     private final Set<StreamKey> reported = new HashSet<>();
-    private final ExpiryTracker gone = new ExpiryTracker();
+    private final ExpiredEventTracker gone = new ExpiredEventTracker();
     private final MergedIndexVerifier runs;
 
     /** The cumulative count of expired or accepted-as-lost events, by segment number. */
     private final NavigableMap<Integer, Long> explainedEvents = new TreeMap<>();
 
     /** The temporary index of the current segment. */
-    private @Nullable ScannedIndex scanned;
+    private @Nullable TemporarySegmentIndex scanned;
 
     /** Missing indexes, not reported yet because the newest ones may still be written. */
     private final List<BadIndex> missing = new ArrayList<>();
 
-    private record BadIndex(Problem problem, Run segments) {}
+    private record BadIndex(Problem problem, SegmentRange segments) {}
 
     /** Creates a verifier whose temporary indexes spill to disk beyond {@code heapBytes}. */
     SegmentIndexVerifier(
             StoreFiles files,
             int bucketId,
-            Scratch scratch,
+            ScratchDirectory scratch,
             long heapBytes,
             boolean running,
-            CheckListener listener) {
+            StoreCheckListener listener) {
         this.files = files;
         this.bucketId = bucketId;
         this.scratch = scratch;
@@ -73,32 +73,32 @@ final class SegmentIndexVerifier implements AutoCloseable {
         this.running = running;
         this.listener = listener;
         this.check = new IndexCheck(files.device(), SegmentId.bucketDirectory(bucketId));
-        this.sources = new Sources(check);
+        this.sources = new MergedIndexView(check);
         this.runs =
                 new MergedIndexVerifier(files, bucketId, check, sources, gone, running, listener);
     }
 
     /** Returns the tracker of expired events, which the caller must feed with frames. */
-    ExpiryTracker gone() {
+    ExpiredEventTracker gone() {
         return gone;
     }
 
-    static Finding findingOf(StoreFiles files, Problem problem) {
+    static StoreCheckFinding findingOf(StoreFiles files, Problem problem) {
         String file = files.describe(problem.path());
         String text =
                 problem.missing()
                         ? file + " " + problem.text()
                         : "%s at offset %d: %s"
                                 .formatted(file, problem.fileOffset(), problem.text());
-        return new Finding(Kind.INDEX, file, problem.fileOffset(), text, List.of());
+        return new StoreCheckFinding(Kind.INDEX, file, problem.fileOffset(), text, List.of());
     }
 
     /** Starts the temporary index of a segment, and closes that of the previous segment. */
-    ScannedIndex begin(int segment) {
+    TemporarySegmentIndex begin(int segment) {
         if (scanned != null) {
             scanned.close();
         }
-        scanned = new ScannedIndex(check, segment, scratch, heapBytes);
+        scanned = new TemporarySegmentIndex(check, segment, scratch, heapBytes);
         return scanned;
     }
 
@@ -108,12 +108,12 @@ final class SegmentIndexVerifier implements AutoCloseable {
      * @param isIntact false if the segment has lost entries; then only checksums are verified,
      *     since the index files may date from before or after the loss
      */
-    void compare(ScannedIndex index, long dataEnd, boolean isIntact) throws IOException {
+    void compare(TemporarySegmentIndex index, long dataEnd, boolean isIntact) throws IOException {
         int segment = index.segmentNumber();
         List<Problem> problems =
                 isIntact
                         ? check.compareSegment(index, dataEnd)
-                        : check.verifyChecksums(new Run(segment, segment), listener::read);
+                        : check.verifyChecksums(new SegmentRange(segment, segment), listener::read);
         boolean isSource = isIntact && problems.isEmpty() && addFiles(segment);
         if (isIntact) {
             runs.note(index);
@@ -125,7 +125,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         if ((running || !problems.stream().allMatch(Problem::missing))
                 && gone.isRewritten(files, files.segment(bucketId, segment))) {
             // The index may be newer than the frames that were read, and lack any of their events.
-            problems = check.verifyChecksums(new Run(segment, segment), _ -> {});
+            problems = check.verifyChecksums(new SegmentRange(segment, segment), _ -> {});
             noteLost(segment, dataEnd);
         }
         boolean isInRun = runs.covers(segment);
@@ -134,9 +134,9 @@ final class SegmentIndexVerifier implements AutoCloseable {
         }
         for (Problem problem : problems) {
             if (!problem.missing()) {
-                report(new BadIndex(problem, new Run(segment, segment)));
+                report(new BadIndex(problem, new SegmentRange(segment, segment)));
             } else if (!isInRun) {
-                missing.add(new BadIndex(problem, new Run(segment, segment)));
+                missing.add(new BadIndex(problem, new SegmentRange(segment, segment)));
             }
         }
         if (!isSource && !runs.useRunFor(segment)) {
@@ -158,9 +158,9 @@ final class SegmentIndexVerifier implements AutoCloseable {
     private void reportMissing() throws IOException {
         String bucketDirectory = SegmentId.bucketDirectory(bucketId);
         for (BadIndex index : missing) {
-            int segment = index.segments().firstSegment();
+            int segment = index.segments().first();
             // Check in the order in which a server moves an index, to avoid a race.
-            if (!new Bookmarks(files.device(), bucketDirectory, segment).hasParts()
+            if (!new RecoveryBookmarkFiles(files.device(), bucketDirectory, segment).hasParts()
                     && !files.device().exists(index.problem().path())
                     && !runs.covers(segment)) {
                 report(index);
@@ -171,7 +171,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
 
     private void report(BadIndex bad) {
         listener.found(findingOf(files, bad.problem()));
-        listener.badIndex(bucketId, bad.segments().firstSegment(), bad.segments().lastSegment());
+        listener.badIndex(bucketId, bad.segments().first(), bad.segments().last());
     }
 
     /** Records events of the current segment that have expired or were accepted as lost. */
@@ -185,7 +185,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
     }
 
     /** Adds the temporary index of the open segment, which has no index files. */
-    void addOpen(ScannedIndex index) {
+    void addOpen(TemporarySegmentIndex index) {
         sources.add(index);
     }
 
@@ -210,7 +210,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
                                 ? "version %d is missing".formatted(expected)
                                 : "versions %d to %d are missing".formatted(expected, actual - 1);
         listener.found(
-                new Finding(
+                new StoreCheckFinding(
                         Kind.DATA,
                         stream.file(),
                         stream.fileOffset(),
@@ -255,7 +255,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
     }
 
     /** Counts the streams and finds gaps in their versions across all segments. */
-    private final class VersionGapFinder implements Sources.StreamVisitor {
+    private final class VersionGapFinder implements MergedIndexView.StreamVisitor {
         private final LogFindingCollector logs;
         private final LiveStreamCounter streams = new LiveStreamCounter(files, bucketId);
         private long keyHigh;
@@ -268,7 +268,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         }
 
         @Override
-        public void stream(Sources.StreamPiece piece) throws IOException {
+        public void stream(MergedIndexView.StreamPiece piece) throws IOException {
             if (lastLocation == FrameLocation.NONE
                     || piece.keyHigh() != keyHigh
                     || piece.keyLow() != keyLow) {
@@ -391,7 +391,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
     private <T> List<T> eventsAt(long location, Function<FrameReader, @Nullable T> function)
             throws IOException {
         List<T> results = new ArrayList<>();
-        try (FrameSearch search =
+        try (ValidFrameFinder search =
                 files.lookInto(files.segment(bucketId, FrameLocation.segmentNumber(location)))) {
             boolean isValid =
                     search.look(FrameLocation.fileOffset(location)) == FrameReader.Verdict.VALID;
@@ -409,7 +409,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
 
     private void reportDuplicateId(LocatedEvent event, LocatedEvent other) {
         listener.found(
-                new Finding(
+                new StoreCheckFinding(
                         Kind.DATA,
                         other.file(),
                         other.fileOffset(),

@@ -1,10 +1,9 @@
 package io.sierra.storage.check;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.index.ScannedIndex;
-import io.sierra.storage.internal.DurableEnd;
-import io.sierra.storage.internal.HeapPlan;
-import io.sierra.storage.io.Scratch;
+import io.sierra.storage.bucket.SyncedLogPosition;
+import io.sierra.storage.index.TemporarySegmentIndex;
+import io.sierra.storage.io.ScratchDirectory;
+import io.sierra.storage.resources.HeapBudgetPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -21,21 +20,22 @@ public final class StoreCheck {
     private static final long BYTES_PER_THREAD = 192L << 20;
 
     private final StoreFiles files;
-    private final ScrubExtent extent;
-    private final CheckListener listener;
+    private final ScrubEndOffsetResolver extent;
+    private final StoreCheckListener listener;
 
-    public StoreCheck(StoreFiles files, CheckListener listener) {
-        this(new ScrubExtent(files, /* durableEnds= */ null), listener);
+    public StoreCheck(StoreFiles files, StoreCheckListener listener) {
+        this(new ScrubEndOffsetResolver(files, /* durableEnds= */ null), listener);
     }
 
     /** Creates a check within the server, which knows the durable end of each bucket. */
-    @Internal
     public StoreCheck(
-            StoreFiles files, IntFunction<DurableEnd> durableEnds, CheckListener listener) {
-        this(new ScrubExtent(files, durableEnds), listener);
+            StoreFiles files,
+            IntFunction<SyncedLogPosition> durableEnds,
+            StoreCheckListener listener) {
+        this(new ScrubEndOffsetResolver(files, durableEnds), listener);
     }
 
-    private StoreCheck(ScrubExtent extent, CheckListener listener) {
+    private StoreCheck(ScrubEndOffsetResolver extent, StoreCheckListener listener) {
         this.files = extent.files();
         this.extent = extent;
         this.listener = listener;
@@ -44,30 +44,32 @@ public final class StoreCheck {
     /** Returns how many buckets to check concurrently, given the processors and the heap. */
     public static int threads() {
         return Math.clamp(
-                HeapPlan.CURRENT.heapBytes() / BYTES_PER_THREAD,
+                HeapBudgetPlan.CURRENT.heapBytes() / BYTES_PER_THREAD,
                 1,
                 Runtime.getRuntime().availableProcessors());
     }
 
     /** Estimates the bytes that {@link #verify} will read. */
     public static long bytesToVerify(StoreFiles files) throws IOException {
-        return bytesOf(new ScrubExtent(files, /* durableEnds= */ null), /* isVerify= */ true);
+        return bytesOf(
+                new ScrubEndOffsetResolver(files, /* durableEnds= */ null), /* isVerify= */ true);
     }
 
     /** Estimates the bytes that {@link #scrub()} will read. */
     public static long bytesToScrub(StoreFiles files) throws IOException {
-        return bytesOf(new ScrubExtent(files, /* durableEnds= */ null), /* isVerify= */ false);
+        return bytesOf(
+                new ScrubEndOffsetResolver(files, /* durableEnds= */ null), /* isVerify= */ false);
     }
 
     /** Like {@link #bytesToScrub(StoreFiles)}, within the server. */
-    @Internal
-    public static long bytesToScrub(StoreFiles files, IntFunction<DurableEnd> durableEnds)
+    public static long bytesToScrub(StoreFiles files, IntFunction<SyncedLogPosition> durableEnds)
             throws IOException {
-        return bytesOf(new ScrubExtent(files, durableEnds), /* isVerify= */ false);
+        return bytesOf(new ScrubEndOffsetResolver(files, durableEnds), /* isVerify= */ false);
     }
 
     /** Sums the segment and index sizes. */
-    private static long bytesOf(ScrubExtent extent, boolean isVerify) throws IOException {
+    private static long bytesOf(ScrubEndOffsetResolver extent, boolean isVerify)
+            throws IOException {
         StoreFiles files = extent.files();
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
@@ -86,20 +88,31 @@ public final class StoreCheck {
     }
 
     /** Checks all frames, logs and indexes, and the stream versions and event ids. */
-    public CheckCounts verify(int threads) throws IOException {
-        return verify(threads, ScannedIndex.usualHeapBytes());
+    public StoreCheckTotals verify(int threads) throws IOException {
+        return verify(threads, TemporarySegmentIndex.usualHeapBytes());
     }
 
     /** Like {@link #verify(int)}; each thread's index spills to disk beyond {@code heapBytes}. */
-    public CheckCounts verify(int threads, long heapBytes) throws IOException {
-        try (Scratch scratch = new Scratch()) {
-            return run(
-                    threads,
-                    (bucketId, running) -> verifyBucket(bucketId, scratch, heapBytes, running));
+    public StoreCheckTotals verify(int threads, long heapBytes) throws IOException {
+        boolean running = files.holder().isPresent();
+        StoreCheckTotals counts = StoreCheckTotals.NONE;
+        try (ScratchDirectory scratch = new ScratchDirectory();
+                ExecutorService executor = Executors.newFixedThreadPool(threads)) {
+            List<Future<StoreCheckTotals>> buckets = new ArrayList<>();
+            for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
+                int bucketId = bucket;
+                buckets.add(
+                        executor.submit(() -> verifyBucket(bucketId, scratch, heapBytes, running)));
+            }
+            for (Future<StoreCheckTotals> bucket : buckets) {
+                counts = counts.plus(resultOf(bucket));
+            }
         }
+        return counts;
     }
 
-    private CheckCounts verifyBucket(int bucketId, Scratch scratch, long heapBytes, boolean running)
+    private StoreCheckTotals verifyBucket(
+            int bucketId, ScratchDirectory scratch, long heapBytes, boolean running)
             throws IOException {
         try (SegmentIndexVerifier indexes =
                 new SegmentIndexVerifier(files, bucketId, scratch, heapBytes, running, listener)) {
@@ -111,8 +124,8 @@ public final class StoreCheck {
      * Scrubs one bucket at a time, reading from disk all durable frames, the logs and the index
      * checksums. Segments in cold storage are skipped, but not their indexes.
      */
-    public CheckCounts scrub() throws IOException {
-        CheckCounts counts = CheckCounts.NONE;
+    public StoreCheckTotals scrub() throws IOException {
+        StoreCheckTotals counts = StoreCheckTotals.NONE;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
             counts = counts.plus(scrub(bucket));
         }
@@ -120,7 +133,7 @@ public final class StoreCheck {
     }
 
     /** Like {@link #scrub()}, for one bucket. */
-    public CheckCounts scrub(int bucketId) throws IOException {
+    public StoreCheckTotals scrub(int bucketId) throws IOException {
         return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
                 .run();
     }
@@ -129,32 +142,12 @@ public final class StoreCheck {
      * Like {@link #scrub()}, for one segment and its index. Finds only losses that the segment
      * itself shows, and nothing if its checkpoint is corrupt.
      */
-    public CheckCounts scrub(int bucketId, int segmentNumber) throws IOException {
+    public StoreCheckTotals scrub(int bucketId, int segmentNumber) throws IOException {
         return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
                 .run(segmentNumber);
     }
 
-    private interface BucketTask {
-        CheckCounts check(int bucketId, boolean running) throws IOException;
-    }
-
-    private CheckCounts run(int threads, BucketTask check) throws IOException {
-        boolean running = files.holder().isPresent();
-        CheckCounts counts = CheckCounts.NONE;
-        try (ExecutorService executor = Executors.newFixedThreadPool(threads)) {
-            List<Future<CheckCounts>> buckets = new ArrayList<>();
-            for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
-                int bucketId = bucket;
-                buckets.add(executor.submit(() -> check.check(bucketId, running)));
-            }
-            for (Future<CheckCounts> bucket : buckets) {
-                counts = counts.plus(resultOf(bucket));
-            }
-        }
-        return counts;
-    }
-
-    private static CheckCounts resultOf(Future<CheckCounts> bucket) throws IOException {
+    private static StoreCheckTotals resultOf(Future<StoreCheckTotals> bucket) throws IOException {
         try {
             return bucket.get();
         } catch (ExecutionException e) {

@@ -1,29 +1,28 @@
 package io.sierra.storage.check;
 
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.MetaFile;
-import io.sierra.storage.bucket.DamageNotes;
+import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.bucket.CorruptionRecord;
 import io.sierra.storage.bucket.SegmentCompressor;
-import io.sierra.storage.bucket.internal.BucketSwap;
-import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.check.SegmentFile.Kind;
-import io.sierra.storage.index.Bookmarks;
-import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.index.OfflineIndexFileManager;
+import io.sierra.storage.index.RecoveryBookmarkFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.FileWindow;
-import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.log.SegmentEnd;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.meta.BucketsCreatedMarker;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -45,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * {@snippet :
  * try (StoreFiles files = StoreFiles.open(directory)) {
  *     for (SegmentFile segment : files.segments(0)) {
- *         try (FrameScan scan = files.scan(segment)) {
- *             while (scan.next() != FrameScan.Step.END) { … }
+ *         try (FrameWalk frames = files.walk(segment, _ -> {})) {
+ *             while (frames.next()) { … }
  *         }
  *     }
  * }
@@ -56,9 +55,9 @@ public final class StoreFiles implements AutoCloseable {
     private static final String DATA_FILE = "data.evts";
 
     private final Device device;
-    private final MetaFile meta;
+    private final StoreMetadata meta;
 
-    private StoreFiles(Device device, MetaFile meta) {
+    private StoreFiles(Device device, StoreMetadata meta) {
         this.device = device;
         this.meta = meta;
     }
@@ -74,14 +73,14 @@ public final class StoreFiles implements AutoCloseable {
     /** Opens the store on a device and takes ownership of the device, closing it on failure. */
     public static StoreFiles open(Device device) throws IOException {
         try {
-            if (!device.exists(MetaFile.PATH)) {
+            if (!device.exists(StoreMetadata.PATH)) {
                 throw new IOException(
                         device.exists("buckets")
-                                ? MetaFile.missing(device)
+                                ? StoreMetadata.missing(device)
                                 : "%s is not a data directory: %s is missing"
-                                        .formatted(device.describe(""), MetaFile.PATH));
+                                        .formatted(device.describe(""), StoreMetadata.PATH));
             }
-            return new StoreFiles(device, MetaFile.read(device));
+            return new StoreFiles(device, StoreMetadata.read(device));
         } catch (IOException | RuntimeException e) {
             device.close();
             throw e;
@@ -89,7 +88,7 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Wraps a device with the given settings, ignoring its possibly corrupt {@code meta.json}. */
-    public static StoreFiles of(Device device, MetaFile meta) {
+    public static StoreFiles of(Device device, StoreMetadata meta) {
         return new StoreFiles(device, meta);
     }
 
@@ -104,7 +103,7 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the settings that the store was created with. */
-    public MetaFile meta() {
+    public StoreMetadata meta() {
         return meta;
     }
 
@@ -135,8 +134,8 @@ public final class StoreFiles implements AutoCloseable {
      * running server may seal the last segment and add more at any time.
      *
      * <p>The last one may be {@link Kind#MISSING}: a segment gets an index only after its successor
-     * is created, so an index proves that the successor existed; see {@link IndexFiles#exist}. A
-     * missing bucket has one missing segment.
+     * is created, so an index proves that the successor existed; see {@link
+     * OfflineIndexFileManager#exist}. A missing bucket has one missing segment.
      */
     public List<SegmentFile> segments(int bucketId) throws IOException {
         return segments(bucketId, /* readsArchive= */ true);
@@ -149,7 +148,7 @@ public final class StoreFiles implements AutoCloseable {
 
     private List<SegmentFile> segments(int bucketId, boolean readsArchive) throws IOException {
         SortedSet<Integer> numbers = segmentNumbers(bucketId);
-        if (numbers.isEmpty() && new BucketSwap(device, bucketId).isIncomplete()) {
+        if (numbers.isEmpty() && new BucketDirectorySwap(device, bucketId).isIncomplete()) {
             throw new IOException(
                     "the compaction of bucket %d is incomplete: start the server, and then repeat the command"
                             .formatted(bucketId));
@@ -180,15 +179,14 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns true if the store has created a bucket, but no segment of that bucket remains. */
-    @Internal
     public boolean isMissing(int bucketId) throws IOException {
         for (int number : segmentNumbers(bucketId).reversed()) {
             if (hasRemains(segment(bucketId, number))) {
                 return false;
             }
         }
-        return !new BucketSwap(device, bucketId).isIncomplete()
-                && new CreatedBuckets(device).isProven(meta.storeId(), meta.bucketCount());
+        return !new BucketDirectorySwap(device, bucketId).isIncomplete()
+                && new BucketsCreatedMarker(device).isProven(meta.storeId(), meta.bucketCount());
     }
 
     /** An empty or zeroed first segment looks like the result of an interrupted first startup. */
@@ -220,7 +218,7 @@ public final class StoreFiles implements AutoCloseable {
             return device.linkTarget(id.dataFile()).isPresent()
                     ? unexamined(id)
                     : describe(id, next);
-        } catch (UnreachableException _) {
+        } catch (StorageUnavailableException _) {
             return unexamined(id); // the next segment, which records the end, is unreachable
         }
     }
@@ -256,7 +254,8 @@ public final class StoreFiles implements AutoCloseable {
 
     private boolean isIndexed(int bucketId, int segmentNumber) throws IOException {
         return segmentNumber >= 0
-                && IndexFiles.exist(device, SegmentId.bucketDirectory(bucketId), segmentNumber);
+                && OfflineIndexFileManager.exist(
+                        device, SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
     /** Returns true if the segment holds more than an interrupted segment roll would leave. */
@@ -266,7 +265,8 @@ public final class StoreFiles implements AutoCloseable {
         }
         int partitions = partitionIds(id.bucketId()).size();
         long headEnd = SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(partitions);
-        try (FrameSearch search = new FrameSearch(id, device.openForReading(id.dataFile()))) {
+        try (ValidFrameFinder search =
+                new ValidFrameFinder(id, device.openForReading(id.dataFile()))) {
             return search.hasBegun(headEnd) || unreadOffset(id) >= 0 || isOfAnotherStore(id);
         } catch (NoSuchFileException _) {
             return false; // the server has just abandoned the segment
@@ -293,16 +293,16 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the partition positions at the start of a segment, or empty if unreadable. */
-    public Optional<List<Checkpoint.Position>> checkpoint(SegmentId id) throws IOException {
-        try (FrameSearch search = lookInto(id)) {
+    public Optional<List<SegmentCheckpoint.Position>> checkpoint(SegmentId id) throws IOException {
+        try (ValidFrameFinder search = lookInto(id)) {
             return Optional.ofNullable(search.checkpoint());
         }
     }
 
     /** Opens a segment for random access to individual frames. */
-    public FrameSearch lookInto(SegmentId id) throws IOException {
+    public ValidFrameFinder lookInto(SegmentId id) throws IOException {
         DeviceFile file = device.openForReading(id.dataFile());
-        return new FrameSearch(
+        return new ValidFrameFinder(
                 id, describe(id.dataFile()), new FileWindow(file, _ -> {}, Device.MAX_BLOCK_BYTES));
     }
 
@@ -312,20 +312,20 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     /** Returns the corruption in a segment's header, or null if it is valid for this store. */
-    public @Nullable DamagedRange headerDamage(SegmentId id) throws IOException {
+    public @Nullable CorruptRange headerDamage(SegmentId id) throws IOException {
         try {
             SegmentHeader.read(device, id, meta.storeId());
             return null;
         } catch (CorruptSegmentException e) {
-            return DamagedRange.atHead(id, String.valueOf(e.getMessage()));
+            return CorruptRange.atHead(id, String.valueOf(e.getMessage()));
         } catch (NoSuchFileException _) {
-            return DamagedRange.atHead(id, describe(id.dataFile()) + " is missing");
+            return CorruptRange.atHead(id, describe(id.dataFile()) + " is missing");
         }
     }
 
     /** Returns the time of a segment's last compaction, or 0 if there was none or it is unknown. */
     public long erasedNanos(SegmentId id) throws IOException {
-        try (FrameSearch search = lookInto(id)) {
+        try (ValidFrameFinder search = lookInto(id)) {
             return search.checkpoint() == null ? 0 : search.frame().erasedNanos();
         }
     }
@@ -356,16 +356,18 @@ public final class StoreFiles implements AutoCloseable {
 
     /** Returns the reason for each offline partition of a bucket, from its {@code damage.json}. */
     public Map<Integer, String> damageNotes(int bucketId) throws IOException {
-        return notes(bucketId).damages();
+        return corruptionRecord(bucketId).damages();
     }
 
-    /** Returns where startup stopped reading a segment; see {@link DamageNotes#unreadOffset}. */
+    /**
+     * Returns where startup stopped reading a segment; see {@link CorruptionRecord#unreadOffset}.
+     */
     public long unreadOffset(SegmentId id) throws IOException {
-        return notes(id.bucketId()).unreadOffset(id.segmentNumber());
+        return corruptionRecord(id.bucketId()).unreadOffset(id.segmentNumber());
     }
 
-    private DamageNotes notes(int bucketId) throws IOException {
-        return DamageNotes.read(device, bucketId, partitionIds(bucketId));
+    private CorruptionRecord corruptionRecord(int bucketId) throws IOException {
+        return CorruptionRecord.read(device, bucketId, partitionIds(bucketId));
     }
 
     public long lengthOf(String path) throws IOException {
@@ -392,25 +394,9 @@ public final class StoreFiles implements AutoCloseable {
     }
 
     private long provenEnd(SegmentId id) throws IOException {
-        return new Bookmarks(device, SegmentId.bucketDirectory(id.bucketId()), id.segmentNumber())
+        return new RecoveryBookmarkFiles(
+                        device, SegmentId.bucketDirectory(id.bucketId()), id.segmentNumber())
                 .provenEnd();
-    }
-
-    /** Scans the frames of a segment from the beginning. */
-    public FrameScan scan(SegmentFile segment) throws IOException {
-        return scan(segment, false, _ -> {});
-    }
-
-    /**
-     * Scans the frames of a segment from the beginning.
-     *
-     * @param uncached whether to bypass the page cache, if possible
-     * @param bytesRead called with the byte count after each read; may block to throttle the scan
-     * @throws NoSuchFileException if the file no longer exists
-     */
-    public FrameScan scan(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
-            throws IOException {
-        return new FrameScan(walk(segment, uncached, bytesRead));
     }
 
     /** Opens the frames of a segment for a {@link io.sierra.storage.log.LogWalk}. */
@@ -418,7 +404,14 @@ public final class StoreFiles implements AutoCloseable {
         return walk(segment, /* uncached= */ false, bytesRead);
     }
 
-    FrameWalk walk(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
+    /**
+     * Opens the frames of a segment from the beginning.
+     *
+     * @param uncached whether to bypass the page cache, if possible
+     * @param bytesRead called with the byte count after each read; may block to throttle the walk
+     * @throws NoSuchFileException if the file no longer exists
+     */
+    public FrameWalk walk(SegmentFile segment, boolean uncached, LongConsumer bytesRead)
             throws IOException {
         SegmentId id = segment.id();
         boolean isNewest = !segment.hasSuccessor() && segment.dataEnd() == SegmentFile.UNKNOWN_END;
@@ -427,8 +420,8 @@ public final class StoreFiles implements AutoCloseable {
         String path = id.dataFile();
         DeviceFile file =
                 uncached ? device.openUncachedForReading(path) : device.openForReading(path);
-        FrameSearch search =
-                new FrameSearch(
+        ValidFrameFinder search =
+                new ValidFrameFinder(
                         id,
                         describe(path),
                         new FileWindow(file, bytesRead, FileWindow.CHUNK_BYTES));

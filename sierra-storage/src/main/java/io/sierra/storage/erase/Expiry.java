@@ -4,7 +4,7 @@ import io.sierra.protocol.id.SnapshotStreams;
 import java.util.List;
 
 /**
- * The additional fields of a tombstone ({@link Erasure}) that makes events expire. Expired events
+ * The additional fields of a tombstone ({@link Tombstone}) that makes events expire. Expired events
  * are always the oldest of their stream, so readers can search for the first remaining event.
  */
 public sealed interface Expiry {

@@ -1,26 +1,25 @@
 package io.sierra.storage.erase;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.index.PacedWriting;
+import io.sierra.storage.index.ThrottledFileWriter;
 import io.sierra.storage.index.WritePace;
-import io.sierra.storage.io.CompressedWriter;
-import io.sierra.storage.io.CompressedWriter.Output;
+import io.sierra.storage.io.CompressedSegmentWriter;
+import io.sierra.storage.io.CompressedSegmentWriter.Output;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.PackedFile;
-import io.sierra.storage.io.PackedWriter;
+import io.sierra.storage.io.PackedSegmentFile;
+import io.sierra.storage.io.PackedSegmentWriter;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -35,11 +34,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites a segment into a new file without erased contents. All frames keep their offsets, so
- * indexes and checkpoints stay valid.
+ * Rewrites a segment into a new file without the contents of erased events. All frames (stored log
+ * entries) keep their offsets, so indexes and checkpoints stay valid.
  *
- * <p>Obsolete entries, which are no longer part of their log, may hold unindexed copies of erased
- * events, so they become fillers. Expired entries become {@link GoneRuns}.
+ * <p>Entries that are no longer part of their log, such as those that a later leader replaced, may
+ * hold unindexed copies of erased events, so they become padding. Expired entries become
+ * placeholders; see {@link GoneFramePlanner}.
  */
 public final class SegmentEraser {
     private static final int ALIGNMENT_BYTES = 8;
@@ -62,12 +62,12 @@ public final class SegmentEraser {
 
     private BooleanSupplier isUrgent = () -> true;
     private Predicate<FrameReader> isExpired = _ -> false;
-    private @Nullable GoneRuns runs;
+    private @Nullable GoneFramePlanner runs;
     private boolean isPlanned;
     private Set<Integer> removedPartitions = Set.of();
 
     /** Corrupt ranges found so far, by offset; null if corruption throws instead. */
-    private @Nullable Map<Long, DamagedPart> damage;
+    private @Nullable Map<Long, RetainedCorruptRange> damage;
 
     /** Hash of the written entries, for {@link #verify}. */
     private long expectedHash;
@@ -97,14 +97,13 @@ public final class SegmentEraser {
      * @param expired tests whether the reader's current event has expired
      * @param plan a new plan for this file; null to keep the frames and only mark their events
      */
-    public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneRuns plan) {
+    public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneFramePlanner plan) {
         isExpired = expired;
         runs = plan;
         return this;
     }
 
     /** Makes the rewrite remove whole logs, which is valid only if applied to all segments. */
-    @Internal
     public SegmentEraser removing(Set<Integer> partitionIds) {
         removedPartitions = partitionIds;
         return this;
@@ -117,7 +116,7 @@ public final class SegmentEraser {
     }
 
     /** Returns the corrupt ranges found so far. Complete after a full pass over the segment. */
-    public List<DamagedPart> damage() {
+    public List<RetainedCorruptRange> damage() {
         return damage == null ? List.of() : List.copyOf(damage.values());
     }
 
@@ -132,7 +131,7 @@ public final class SegmentEraser {
      * @param dataEnd exclusive end of the segment's frames
      */
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
-        GoneRuns plan = isPlanned ? null : runs;
+        GoneFramePlanner plan = isPlanned ? null : runs;
         boolean isNeeded = false;
         try (FrameWalk frames = pacedWalk(source, dataEnd)) {
             while ((plan != null || !isNeeded) && frames.next()) {
@@ -150,12 +149,12 @@ public final class SegmentEraser {
     }
 
     /** Adds a frame to the plan. Returns true if the frame has events and all have expired. */
-    private boolean addTo(GoneRuns plan, FrameReader frame) throws IOException {
+    private boolean addTo(GoneFramePlanner plan, FrameReader frame) throws IOException {
         FrameKind kind = frame.kind();
         if (isObsoleteEntry(frame) || kind == FrameKind.FILLER || kind == FrameKind.DURABLE_END) {
             plan.addFreeSpace(frame);
         } else if (plan.isFor(frame.partitionId())
-                && (kind == FrameKind.GONE || isAllExpired(frame))) {
+                && (kind == FrameKind.GONE || isAllExpired(frame, isExpired))) {
             plan.addExpired(frame);
             return kind != FrameKind.GONE;
         } else {
@@ -168,7 +167,7 @@ public final class SegmentEraser {
      * Returns true if all events of the frame have expired, at least one through a matching
      * tombstone. A replica may receive events marked as expired before their delay has passed.
      */
-    private boolean isAllExpired(FrameReader frame) {
+    public static boolean isAllExpired(FrameReader frame, Predicate<FrameReader> isExpired) {
         boolean hasTombstone = false;
         frame.rewindEvents();
         while (frame.kind().hasEvents() && frame.nextEvent()) {
@@ -182,22 +181,22 @@ public final class SegmentEraser {
     }
 
     /** Returns the corrupt range at the walk's position, or null if the frame is valid. */
-    private @Nullable DamagedPart damageAt(FrameWalk frames) throws IOException {
-        DamagedRange range = frames.damage();
+    private @Nullable RetainedCorruptRange damageAt(FrameWalk frames) throws IOException {
+        CorruptRange range = frames.damage();
         if (range == null) {
             return null;
         }
-        Map<Long, DamagedPart> passed = damage;
+        Map<Long, RetainedCorruptRange> passed = damage;
         if (passed == null) {
             throw frames.search().problemAt(range.start());
         }
-        DamagedPart part = DamagedPart.of(range, frames.search());
+        RetainedCorruptRange part = RetainedCorruptRange.of(range, frames.search());
         passed.put(part.start(), part);
         return part;
     }
 
     private FrameWalk pacedWalk(DeviceFile file, long dataEnd) {
-        return FrameWalk.upTo(PacedReading.search(segment, file, isUrgent), dataEnd);
+        return FrameWalk.upTo(SegmentReadThrottle.search(segment, file, isUrgent), dataEnd);
     }
 
     private boolean changes(FrameReader frame) {
@@ -230,7 +229,6 @@ public final class SegmentEraser {
      *
      * @param packs true for the layout of {@link #writePacked}, false for an unpacked file
      */
-    @Internal
     public void rewrite(
             DeviceFile source,
             long dataEnd,
@@ -247,13 +245,13 @@ public final class SegmentEraser {
             write(source, dataEnd, nowNanos, target, path);
         }
         // A device recognizes a packed file only by its final name.
-        verify(PackedFile.of(target.openForReading(path)), dataEnd);
+        verify(PackedSegmentFile.of(target.openForReading(path)), dataEnd);
     }
 
     /**
-     * Writes and syncs a {@link PackedFile}, which omits the space of removed events. An intact
-     * compressed source gives a compressed file instead. The file's name is not synced. Closes the
-     * source.
+     * Writes and syncs a {@link PackedSegmentFile}, which omits the space of removed events. An
+     * intact compressed source gives a compressed file instead. The file's name is not synced.
+     * Closes the source.
      *
      * @param dataEnd exclusive end of the segment's frames
      * @param nowNanos time of the compaction, by which backups distinguish the old and new files
@@ -269,18 +267,18 @@ public final class SegmentEraser {
             Supplier<WritePace> pace)
             throws IOException {
         target.delete(path);
-        try (FrameSearch search = searchIn(source);
+        try (ValidFrameFinder search = searchIn(source);
                 DeviceFile file = target.create(path)) {
-            CompressedWriter.Contents contents =
+            CompressedSegmentWriter.Contents contents =
                     output -> write(source, search, dataEnd, nowNanos, output);
-            CompressedWriter compressed = survey(source, contents);
-            PacedWriting pacing = new PacedWriting(file, pace);
+            CompressedSegmentWriter compressed = survey(source, contents);
+            ThrottledFileWriter pacing = new ThrottledFileWriter(file, pace);
             if (compressed != null) {
                 var _ = compressed.write(intact(contents), pacing::write);
                 file.sync();
                 return;
             }
-            PackedWriter writer = new PackedWriter(file);
+            PackedSegmentWriter writer = new PackedSegmentWriter(file);
             Output output =
                     (bytes, fileOffset) -> {
                         writer.write(bytes, fileOffset);
@@ -295,11 +293,11 @@ public final class SegmentEraser {
 
     /** Returns an upper bound for the output size of {@link #writePacked}. Closes the source. */
     public long packedBytes(DeviceFile source, long dataEnd) throws IOException {
-        try (FrameSearch search = searchIn(source)) {
+        try (ValidFrameFinder search = searchIn(source)) {
             // Any time but zero gives the checkpoint its final size.
-            CompressedWriter.Contents contents =
+            CompressedSegmentWriter.Contents contents =
                     output -> write(source, search, dataEnd, /* nowNanos= */ 1, output);
-            CompressedWriter compressed = survey(source, contents);
+            CompressedSegmentWriter compressed = survey(source, contents);
             if (compressed != null) {
                 return compressed.write(intact(contents), (_, _) -> {});
             }
@@ -309,22 +307,22 @@ public final class SegmentEraser {
         }
     }
 
-    private FrameSearch searchIn(DeviceFile source) {
+    private ValidFrameFinder searchIn(DeviceFile source) {
         return source.compression() == null
-                ? new FrameSearch(segment, source)
-                : PacedReading.search(segment, source, isUrgent);
+                ? new ValidFrameFinder(segment, source)
+                : SegmentReadThrottle.search(segment, source, isUrgent);
     }
 
     /**
      * Returns a writer whose dictionary is trained on the surviving events alone, or null if the
      * source is not compressed or is corrupt.
      */
-    private @Nullable CompressedWriter survey(DeviceFile source, CompressedWriter.Contents contents)
-            throws IOException {
+    private @Nullable CompressedSegmentWriter survey(
+            DeviceFile source, CompressedSegmentWriter.Contents contents) throws IOException {
         if (source.compression() == null) {
             return null;
         }
-        CompressedWriter writer = new CompressedWriter(segment.checksumSeed());
+        CompressedSegmentWriter writer = new CompressedSegmentWriter(segment.checksumSeed());
         try {
             writer.survey(intact(contents));
             return writer;
@@ -334,7 +332,7 @@ public final class SegmentEraser {
     }
 
     /** Returns contents that throw instead of passing corrupt bytes on. */
-    private CompressedWriter.Contents intact(CompressedWriter.Contents contents) {
+    private CompressedSegmentWriter.Contents intact(CompressedSegmentWriter.Contents contents) {
         return output ->
                 contents.writeTo((bytes, fileOffset) -> {
                     if (damage != null && !damage.isEmpty()) {
@@ -348,7 +346,7 @@ public final class SegmentEraser {
     public void write(DeviceFile source, long dataEnd, long nowNanos, Device target, String path)
             throws IOException {
         target.delete(path);
-        try (FrameSearch search = searchIn(source);
+        try (ValidFrameFinder search = searchIn(source);
                 DeviceFile file = target.create(path)) {
             write(source, search, dataEnd, nowNanos, file::write);
             file.setSize(dataEnd);
@@ -358,7 +356,7 @@ public final class SegmentEraser {
 
     /** Writes the new contents in ascending order. Gaps between two writes consist of zeros. */
     private void write(
-            DeviceFile source, FrameSearch search, long dataEnd, long nowNanos, Output output)
+            DeviceFile source, ValidFrameFinder search, long dataEnd, long nowNanos, Output output)
             throws IOException {
         if (runs != null && !isPlanned) {
             throw new IllegalStateException(
@@ -375,7 +373,7 @@ public final class SegmentEraser {
         batch.limit(batch.capacity());
         long start = 0;
         while (frames.next()) {
-            DamagedPart damaged = damageAt(frames);
+            RetainedCorruptRange damaged = damageAt(frames);
             if (damaged != null) {
                 output.write(batch.flip(), start);
                 copy(source, damaged, output);
@@ -410,7 +408,8 @@ public final class SegmentEraser {
     }
 
     /** Copies corrupt bytes unchanged, and leaves the batch empty. */
-    private void copy(DeviceFile source, DamagedPart damaged, Output output) throws IOException {
+    private void copy(DeviceFile source, RetainedCorruptRange damaged, Output output)
+            throws IOException {
         expectedHash = hash(expectedHash, damaged);
         for (long at = damaged.start(); at < damaged.end(); at += batch.capacity()) {
             batch.clear().limit((int) Math.min(batch.capacity(), damaged.end() - at));
@@ -453,7 +452,7 @@ public final class SegmentEraser {
             return start + FrameReader.HEADER_BYTES;
         }
         expectedHash = hash(expectedHash, frame.fileOffset(), run.digest());
-        encoder.encodeGone(batch, stampOf(frame), run, lengthBytes);
+        encoder.encodeHole(FrameKind.GONE, batch, stampOf(frame), run, lengthBytes);
         return start + (int) run.lengthBytes();
     }
 
@@ -484,8 +483,8 @@ public final class SegmentEraser {
         long hash = 1;
         try (FrameWalk frames = pacedWalk(file, dataEnd)) {
             while (frames.next()) {
-                DamagedRange range = frames.damage();
-                DamagedPart copied =
+                CorruptRange range = frames.damage();
+                RetainedCorruptRange copied =
                         range == null || damage == null ? null : damage.get(range.start());
                 if (range != null && copied == null) {
                     throw frames.search().problemAt(range.start());
@@ -499,7 +498,7 @@ public final class SegmentEraser {
         return hash;
     }
 
-    private static long hash(long before, DamagedPart damaged) {
+    private static long hash(long before, RetainedCorruptRange damaged) {
         return hash(before, damaged.start(), damaged.end());
     }
 

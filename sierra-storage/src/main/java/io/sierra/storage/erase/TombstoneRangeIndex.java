@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * the index.
  */
 final class TombstoneRangeIndex {
-    private final Map<Integer, ConcurrentNavigableMap<Key, Erasure>> byMagnitude =
+    private final Map<Integer, ConcurrentNavigableMap<Key, Tombstone>> byMagnitude =
             new ConcurrentHashMap<>();
 
     private record Key(long firstVersion, int partitionId, long number) implements Comparable<Key> {
@@ -23,7 +23,7 @@ final class TombstoneRangeIndex {
                         .thenComparingInt(Key::partitionId)
                         .thenComparingLong(Key::number);
 
-        static Key of(Erasure erasure) {
+        static Key of(Tombstone erasure) {
             return new Key(erasure.firstVersion(), erasure.partitionId(), erasure.number());
         }
 
@@ -34,14 +34,14 @@ final class TombstoneRangeIndex {
     }
 
     /** Returns the bit length of the distance between the first and the last version. */
-    private static int magnitudeOf(Erasure erasure) {
+    private static int magnitudeOf(Tombstone erasure) {
         return Long.SIZE
                 - Long.numberOfLeadingZeros(
                         Math.max(0, erasure.lastVersion() - erasure.firstVersion()));
     }
 
     /** Returns true if the tombstone was not yet present. */
-    boolean add(Erasure erasure) {
+    boolean add(Tombstone erasure) {
         return byMagnitude
                         .computeIfAbsent(magnitudeOf(erasure), _ -> new ConcurrentSkipListMap<>())
                         .putIfAbsent(Key.of(erasure), erasure)
@@ -49,9 +49,9 @@ final class TombstoneRangeIndex {
     }
 
     /** Returns true if the tombstone was present. */
-    boolean remove(Erasure erasure) {
+    boolean remove(Tombstone erasure) {
         int magnitude = magnitudeOf(erasure);
-        Map<Key, Erasure> group =
+        Map<Key, Tombstone> group =
                 byMagnitude.getOrDefault(magnitude, new ConcurrentSkipListMap<>());
         boolean isFound = group.remove(Key.of(erasure)) != null;
         if (isFound && group.isEmpty()) {
@@ -67,11 +67,11 @@ final class TombstoneRangeIndex {
     /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
     boolean concern(int partitionId, long version, long sequence, long endNumber) {
         Key end = new Key(version, Integer.MAX_VALUE, Long.MAX_VALUE);
-        for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Erasure>> group :
+        for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Tombstone>> group :
                 byMagnitude.entrySet()) {
             long longest = (1L << group.getKey()) - 1;
             Key start = new Key(version - longest, Integer.MIN_VALUE, Long.MIN_VALUE);
-            for (Erasure erasure : group.getValue().subMap(start, end).values()) {
+            for (Tombstone erasure : group.getValue().subMap(start, end).values()) {
                 if (erasure.number() < endNumber
                         && erasure.concerns(partitionId, version, sequence)) {
                     return true;

@@ -39,12 +39,12 @@ final class TombstonesByStream {
     }
 
     /** One stream's tombstones: the first few in {@code listed}, and any others in {@code more}. */
-    private record StreamTombstones(List<Erasure> listed, @Nullable TombstoneRangeIndex more) {
+    private record StreamTombstones(List<Tombstone> listed, @Nullable TombstoneRangeIndex more) {
         static final StreamTombstones NONE = new StreamTombstones(List.of(), null);
     }
 
     /** Returns true if the tombstone was not yet present. */
-    boolean add(Erasure tombstone) {
+    boolean add(Tombstone tombstone) {
         StreamIdKey name = new StreamIdKey(tombstone.streamId());
         StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
         if (known.listed.stream().anyMatch(other -> isSame(other, tombstone))) {
@@ -54,7 +54,7 @@ final class TombstonesByStream {
             return known.more.add(tombstone);
         }
         if (known.listed.size() < MAX_LISTED) {
-            List<Erasure> listed =
+            List<Tombstone> listed =
                     Stream.concat(known.listed.stream(), Stream.of(tombstone)).toList();
             streams.put(name, new StreamTombstones(listed, null));
         } else {
@@ -66,10 +66,10 @@ final class TombstonesByStream {
     }
 
     /** Returns true if the tombstone was present. */
-    boolean remove(Erasure tombstone) {
+    boolean remove(Tombstone tombstone) {
         StreamIdKey name = new StreamIdKey(tombstone.streamId());
         StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
-        List<Erasure> listed =
+        List<Tombstone> listed =
                 known.listed.stream().filter(other -> !isSame(other, tombstone)).toList();
         boolean isFound =
                 listed.size() < known.listed.size()
@@ -83,7 +83,7 @@ final class TombstonesByStream {
     }
 
     /** Returns true if number and versions match; a new leader may reuse a dropped number. */
-    private static boolean isSame(Erasure a, Erasure b) {
+    private static boolean isSame(Tombstone a, Tombstone b) {
         return a.partitionId() == b.partitionId()
                 && a.number() == b.number()
                 && a.firstVersion() == b.firstVersion()
@@ -107,7 +107,7 @@ final class TombstonesByStream {
         StreamTombstones known =
                 streams.getOrDefault(new StreamIdKey(stream), StreamTombstones.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
-            Erasure tombstone = known.listed.get(i);
+            Tombstone tombstone = known.listed.get(i);
             if (tombstone.number() < endNumber
                     && tombstone.concerns(partitionId, version, sequence)) {
                 return true;

@@ -1,7 +1,7 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.MappedPageGuard;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -86,7 +86,7 @@ public final class BackgroundTask implements AutoCloseable {
         close();
         try {
             boolean more = true;
-            while (more) more = MappedPages.read(step::run);
+            while (more) more = MappedPageGuard.read(step::run);
         } catch (IOException | RuntimeException | Error e) {
             log.warn("{} failed and will be retried at the next startup: {}", name, e.toString());
         }
@@ -110,7 +110,7 @@ public final class BackgroundTask implements AutoCloseable {
 
     private void runStep() {
         try {
-            boolean more = MappedPages.read(step::run);
+            boolean more = MappedPageGuard.read(step::run);
             onSuccess();
             if (more) schedule(0);
         } catch (IOException e) {

@@ -31,10 +31,10 @@ final class CancellableSegmentReplay {
      * @throws IOException if the segment cannot be read, or the replay was cancelled
      */
     static long run(
-            SegmentEvents frames,
+            SegmentEventSource frames,
             int segment,
-            Part part,
-            EventSink sink,
+            SegmentPart part,
+            IndexInputSink sink,
             LongConsumer readBytes,
             BooleanSupplier cancelled)
             throws IOException {
@@ -42,7 +42,7 @@ final class CancellableSegmentReplay {
                 new CancellableSegmentReplay(part.startOffset(), readBytes, cancelled);
         try {
             progress.throwIfCancelled();
-            EventSink reportingSink =
+            IndexInputSink reportingSink =
                     item -> {
                         progress.throwIfCancelled();
                         progress.reportProgress(item.frameFileOffset());

@@ -33,11 +33,6 @@ public final class FrameLocation {
         return (location & 0xFFFF_FFFFL) * ALIGNMENT_BYTES;
     }
 
-    /** Formats a location as {@code segment@offset}. */
-    public static String describe(long location) {
-        return segmentNumber(location) + "@" + fileOffset(location);
-    }
-
     /** Converts a file offset to an unsigned int in units of {@link #ALIGNMENT_BYTES}. */
     static int units(long fileOffset) {
         if (fileOffset < 0 || fileOffset >= FILE_OFFSET_END || fileOffset % ALIGNMENT_BYTES != 0) {

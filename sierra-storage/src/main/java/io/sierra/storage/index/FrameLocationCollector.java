@@ -22,7 +22,7 @@ final class FrameLocationCollector {
         count = 0;
         for (IndexTable table : snapshot.tables()) {
             if (!table.segments().contains(segment)) continue;
-            SeriesCursor cursor =
+            PositionIndexCursor cursor =
                     table.series(IndexKind.PARTITION)
                             .copyingCursor(new SegmentRange(segment, segment));
             while (cursor.next()) {
@@ -32,7 +32,7 @@ final class FrameLocationCollector {
         return count;
     }
 
-    private void add(SeriesCursor partition) throws IOException {
+    private void add(PositionIndexCursor partition) throws IOException {
         long skipped =
                 firstSequence.applyAsLong((int) partition.keyLow()) - partition.firstNumber();
         int first = Math.clamp(skipped, 0, partition.count());

@@ -2,7 +2,10 @@ package io.sierra.storage.index;
 
 import java.util.Arrays;
 
-/** Sorts the occupied slots of an open-addressing table whose home slots follow key order. */
+/**
+ * Sorts the entries of an in-memory index's open-addressing hash table by key. The table assigns
+ * its slots in key order, so the entries are almost sorted already.
+ */
 final class HashSlotSorter {
     interface SlotComparator {
         int compare(int slot, int other);

@@ -46,23 +46,23 @@ final class IndexBuilder {
     private IndexFileHeader eventHeader(
             IndexFileId id, long dataLengthBytes, long entries, long newestIdTime) {
         return IndexFileHeader.of(id, dataLengthBytes, entries, /* postingCount= */ 0)
-                .withNewestIdTime(recordsIdTimes ? newestIdTime : IdTime.UNKNOWN);
+                .withNewestIdTime(recordsIdTimes ? newestIdTime : EventIdTimestamp.UNKNOWN);
     }
 
     private static long newestIdTimeOf(List<IndexFile> files) {
         return files.stream()
                 .mapToLong(file -> file.header().newestIdTime())
-                .reduce(IdTime.NONE, IdTime::merge);
+                .reduce(EventIdTimestamp.NONE, EventIdTimestamp::merge);
     }
 
-    void writeEvents(IndexFileHeader header, EventCursor cursor) throws IOException {
+    void writeEvents(IndexFileHeader header, EventIdIndexCursor cursor) throws IOException {
         try (IndexFileWriter writer = IndexFileWriter.create(device, header, pace)) {
             FilterSection filter = new FilterSection(writer);
             for (long n = 0; cursor.next(); n++) {
                 checkCancelled(n);
                 long hash = cursor.hash();
                 filter.add(hash);
-                EventEntry.encode(writer.entries(), hash, cursor.location());
+                EventIdIndexEntryLayout.encode(writer.entries(), hash, cursor.location());
             }
             filter.end();
             writer.commit();
@@ -70,14 +70,14 @@ final class IndexBuilder {
     }
 
     /** Writes a stream or partition index. */
-    void writeSeries(IndexFileHeader header, SeriesCursor cursor) throws IOException {
+    void writeSeries(IndexFileHeader header, PositionIndexCursor cursor) throws IOException {
         try (IndexFileWriter writer = IndexFileWriter.create(device, header, pace)) {
             FilterSection filter = new FilterSection(writer);
             long posting = 0;
             for (long n = 0; cursor.next(); n++) {
                 checkCancelled(n);
                 filter.add(cursor.keyHigh());
-                SeriesEntry.encode(writer.entries(), cursor, posting);
+                PositionIndexEntryLayout.encode(writer.entries(), cursor, posting);
                 int postings = cursor.count() - 1; // the last location is stored in the entry
                 for (int i = 0; i < postings; i++) {
                     checkCancelled(posting++);
@@ -97,7 +97,7 @@ final class IndexBuilder {
                     eventHeader(id, dataLengthBytes, index.eventCount(), index.newestIdTime()),
                     index.events().cursor(segment));
         } else {
-            MemorySeriesIndex series = index.series(id.kind());
+            MemoryPositionIndex series = index.series(id.kind());
             writeSeries(
                     IndexFileHeader.of(id, dataLengthBytes, series.count(), series.postingCount()),
                     series.cursor(segment));
@@ -109,15 +109,15 @@ final class IndexBuilder {
         long entries = inputs.stream().mapToLong(file -> file.header().entryCount()).sum();
         long postings = inputs.stream().mapToLong(file -> file.header().postingCount()).sum();
         if (id.kind() == IndexKind.EVENT) {
-            var cursors = inputs.stream().map(file -> new EventIndexFile(file).copyingCursor());
+            var cursors = inputs.stream().map(file -> new EventIdIndexFile(file).copyingCursor());
             writeEvents(
                     eventHeader(id, dataLengthBytes, entries, newestIdTimeOf(inputs)),
-                    new MergingEventCursor(cursors.toList()));
+                    new MergingEventIdIndexCursor(cursors.toList()));
         } else if (id.isSingleSegment()) {
-            long joined = CoalescingSeriesCursor.count(merged(inputs));
+            long joined = CoalescingPositionIndexCursor.count(merged(inputs));
             writeSeries(
                     IndexFileHeader.of(id, dataLengthBytes, joined, postings + entries - joined),
-                    new CoalescingSeriesCursor(merged(inputs)));
+                    new CoalescingPositionIndexCursor(merged(inputs)));
         } else {
             writeSeries(IndexFileHeader.of(id, dataLengthBytes, entries, postings), merged(inputs));
         }
@@ -135,13 +135,13 @@ final class IndexBuilder {
         IntPredicate isKept = segment -> !stale.get(segment);
         long entries = 0;
         if (id.kind() == IndexKind.EVENT) {
-            for (EventCursor all = events(inputs, isKept, reindexed); all.next(); )
+            for (EventIdIndexCursor all = events(inputs, isKept, reindexed); all.next(); )
                 checkCancelled(entries++);
-            long newest = IdTime.merge(newestIdTimeOf(inputs), newestIdTimeOf(reindexed));
+            long newest = EventIdTimestamp.merge(newestIdTimeOf(inputs), newestIdTimeOf(reindexed));
             writeEvents(eventHeader(id, 0, entries, newest), events(inputs, isKept, reindexed));
         } else {
             long postings = 0;
-            for (SeriesCursor all = series(inputs, isKept, reindexed); all.next(); ) {
+            for (PositionIndexCursor all = series(inputs, isKept, reindexed); all.next(); ) {
                 checkCancelled(entries++);
                 postings += all.count() - 1;
             }
@@ -151,24 +151,28 @@ final class IndexBuilder {
         }
     }
 
-    private static EventCursor events(
+    private static EventIdIndexCursor events(
             List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> reindexed) {
-        List<EventCursor> cursors = new ArrayList<>();
+        List<EventIdIndexCursor> cursors = new ArrayList<>();
         for (IndexFile file : inputs)
-            cursors.add(new FilteredEventCursor(new EventIndexFile(file).copyingCursor(), isKept));
-        for (IndexFile file : reindexed) cursors.add(new EventIndexFile(file).copyingCursor());
-        return new MergingEventCursor(cursors);
+            cursors.add(
+                    new FilteredEventIdIndexCursor(
+                            new EventIdIndexFile(file).copyingCursor(), isKept));
+        for (IndexFile file : reindexed) cursors.add(new EventIdIndexFile(file).copyingCursor());
+        return new MergingEventIdIndexCursor(cursors);
     }
 
-    private static SeriesCursor series(
+    private static PositionIndexCursor series(
             List<IndexFile> inputs, IntPredicate isKept, List<IndexFile> reindexed) {
-        return new MergingSeriesCursor(
-                List.of(new FilteredSeriesCursor(merged(inputs), isKept), merged(reindexed)));
+        return new MergingPositionIndexCursor(
+                List.of(
+                        new FilteredPositionIndexCursor(merged(inputs), isKept),
+                        merged(reindexed)));
     }
 
-    private static SeriesCursor merged(List<IndexFile> inputs) {
-        return new MergingSeriesCursor(
-                inputs.stream().map(file -> new SeriesIndexFile(file).copyingCursor()).toList());
+    private static PositionIndexCursor merged(List<IndexFile> inputs) {
+        return new MergingPositionIndexCursor(
+                inputs.stream().map(file -> new PositionIndexFile(file).copyingCursor()).toList());
     }
 
     private void checkCancelled(long entry) throws IOException {
@@ -180,7 +184,7 @@ final class IndexBuilder {
     /** Writes the Bloom filter line by line, as keys arrive in sorted order. */
     private static final class FilterSection {
         private final IndexFileWriter writer;
-        private final BloomFilterLine line = new BloomFilterLine();
+        private final BloomFilterCacheLine line = new BloomFilterCacheLine();
         private final long lineCount;
         private long number;
         private long entries;
@@ -192,7 +196,7 @@ final class IndexBuilder {
         }
 
         void add(long hash) throws IOException {
-            writeUpTo(BloomFilterLine.number(hash, lineCount));
+            writeUpTo(BloomFilterCacheLine.number(hash, lineCount));
             line.add(hash);
             entries++;
         }

@@ -1,11 +1,8 @@
 package io.sierra.storage.index;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.IndexComparingDevice.DifferenceException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -41,9 +38,6 @@ public final class IndexCheck {
      */
     public record Problem(String path, long fileOffset, String text, boolean missing) {}
 
-    /** The segment range of a run, which is the merged index of several segments. */
-    public record Run(int firstSegment, int lastSegment) {}
-
     /** Result of {@link #add} for an event that has the next version of its stream. */
     public static final long FITS = -1;
 
@@ -52,7 +46,7 @@ public final class IndexCheck {
      *
      * @return {@link #FITS}, or else the expected stream version; a duplicate version is not added
      */
-    public static long add(OpenIndex index, EventSink.Event event) {
+    public static long add(OpenIndex index, IndexInputSink.Event event) {
         int partitionId = event.partitionId();
         long version = index.streams().lastNumber(event.streamKeyHigh(), event.streamKeyLow());
         boolean isDuplicate = version >= 0 && event.streamVersion() <= version;
@@ -78,7 +72,7 @@ public final class IndexCheck {
     }
 
     /** Adds a range of permanently lost events, unless an unexplained gap precedes it. */
-    public static void add(OpenIndex index, EventSink.Loss loss) {
+    public static void add(OpenIndex index, IndexInputSink.Loss loss) {
         int partitionId = loss.partitionId();
         long last = index.partitions().lastNumber(IndexHash.ofPartition(partitionId), partitionId);
         if (last < 0
@@ -88,33 +82,22 @@ public final class IndexCheck {
         }
     }
 
-    /**
-     * Compares the index files of a sealed segment with an in-memory index.
-     *
-     * @deprecated A large segment's index does not fit in memory; use a {@link ScannedIndex}.
-     */
-    @Deprecated
-    public List<Problem> compareSegment(OpenIndex index, long dataLengthBytes) throws IOException {
-        return compareSegment(
-                index.segmentNumber(), id -> comparingWith(id).write(id, index, dataLengthBytes));
-    }
-
     /** Compares a sealed segment's index files, byte by byte, with the index of its frames. */
-    public List<Problem> compareSegment(ScannedIndex index, long dataLengthBytes)
+    public List<Problem> compareSegment(TemporarySegmentIndex index, long dataLengthBytes)
             throws IOException {
         return compareSegment(
                 index.segmentNumber(), id -> index.write(comparingWith(id), id, dataLengthBytes));
     }
 
-    /** Checks that a segment's possibly stale index files cover its {@link LiveEntries}. */
-    public List<Problem> compareStale(ScannedIndex index) throws IOException {
+    /** Checks that a segment's possibly stale index files cover its {@link StaleIndexCheck}. */
+    public List<Problem> compareStale(TemporarySegmentIndex index) throws IOException {
         int segment = index.segmentNumber();
         SegmentRange range = new SegmentRange(segment, segment);
         List<Problem> problems = verifyChecksums(range, IndexFileId.NO_PART, _ -> {});
         if (!problems.isEmpty()) return problems;
-        try (Sources sources = new Sources(this)) {
+        try (IndexFileMapper sources = new IndexFileMapper(this)) {
             for (IndexFile file : sources.map(device, range, IndexFileId.NO_PART).values()) {
-                if (!LiveEntries.areIn(file, index)) {
+                if (!StaleIndexCheck.areIn(file, index)) {
                     problems.add(
                             problem(
                                     file.header().id(),
@@ -138,22 +121,8 @@ public final class IndexCheck {
         return problems;
     }
 
-    /**
-     * Writes an in-memory index to another device, on which its directory must exist.
-     *
-     * @deprecated A large segment's index does not fit in memory; use a {@link ScannedIndex}.
-     */
-    @Deprecated
-    public void writeSegment(Device target, OpenIndex index, long dataLengthBytes)
-            throws IOException {
-        for (IndexKind kind : IndexKind.values()) {
-            IndexFileId id = idOf(kind, index.segmentNumber(), index.segmentNumber());
-            new IndexBuilder(target, () -> false).write(id, index, dataLengthBytes);
-        }
-    }
-
     /** Writes the index of a segment to another device. */
-    public void writeSegment(Device target, ScannedIndex index, long dataLengthBytes)
+    public void writeSegment(Device target, TemporarySegmentIndex index, long dataLengthBytes)
             throws IOException {
         int segment = index.segmentNumber();
         target.createDirectories(directoryOf(new SegmentRange(segment, segment)));
@@ -166,10 +135,8 @@ public final class IndexCheck {
     }
 
     /** Returns the runs that have a directory, complete or not, longest first. */
-    public List<Run> runs() throws IOException {
-        return IndexPaths.listRuns(device, bucketDirectory).stream()
-                .map(range -> new Run(range.first(), range.last()))
-                .toList();
+    public List<SegmentRange> runs() throws IOException {
+        return IndexPaths.listRuns(device, bucketDirectory);
     }
 
     /**
@@ -179,15 +146,17 @@ public final class IndexCheck {
      * @param bytesRead receives the byte count of each read
      * @return the run, or null if defects were added to {@code problems}
      */
-    public @Nullable CheckedRun open(
-            Run run, Sources sources, List<Problem> problems, LongConsumer bytesRead)
+    public @Nullable VerifiedMergedIndex open(
+            SegmentRange run,
+            MergedIndexView sources,
+            List<Problem> problems,
+            LongConsumer bytesRead)
             throws IOException {
         problems.addAll(verifyChecksums(run, bytesRead));
         if (!problems.isEmpty()) return null;
-        SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
         try {
-            Map<IndexKind, IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
-            CheckedRun checked = new CheckedRun(range, files);
+            Map<IndexKind, IndexFile> files = sources.map(device, run, IndexFileId.NO_PART);
+            VerifiedMergedIndex checked = new VerifiedMergedIndex(run, files);
             for (IndexFile file : files.values()) {
                 compare(file.header().id(), id -> comparingWith(id).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
@@ -196,26 +165,11 @@ public final class IndexCheck {
             sources.add(checked);
             return checked;
         } catch (NoSuchFileException _) {
-            problems.add(missing(idOf(IndexKind.EVENT, range.first(), range.last())));
+            problems.add(missing(idOf(IndexKind.EVENT, run.first(), run.last())));
         } catch (CorruptIndexException e) {
             problems.add(problem(e.file(), 0, String.valueOf(e.getMessage())));
         }
         return null;
-    }
-
-    /**
-     * Returns the defects of a run.
-     *
-     * @deprecated Use {@link #open}. Segments keep no index files to compare their run with, so
-     *     this method also checks only internal consistency.
-     */
-    @Deprecated
-    public List<Problem> compareRun(Run run, LongConsumer bytesRead) throws IOException {
-        List<Problem> problems = new ArrayList<>();
-        try (Sources sources = new Sources(this)) {
-            var _ = open(run, sources, problems, bytesRead);
-        }
-        return problems;
     }
 
     /** Creates the problem report for a run whose entries do not match a segment's frames. */
@@ -274,12 +228,11 @@ public final class IndexCheck {
 
     /** Returns a builder that compares its output with a file, whose id time may be unknown. */
     private IndexBuilder comparingWith(IndexFileId id) throws IOException {
-        IndexBuilder builder =
-                new IndexBuilder(new IndexComparingDevice(device, _ -> {}), () -> false);
+        IndexBuilder builder = new IndexBuilder(new IndexComparingDevice(device), () -> false);
         try (DeviceFile file = device.openForReading(id.path())) {
             ByteBuffer time = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
             file.read(time, IndexFileHeader.NEWEST_ID_TIME_OFFSET);
-            return time.getLong(0) == IdTime.UNKNOWN ? builder.withoutIdTimes() : builder;
+            return time.getLong(0) == EventIdTimestamp.UNKNOWN ? builder.withoutIdTimes() : builder;
         }
     }
 
@@ -288,13 +241,12 @@ public final class IndexCheck {
      *
      * @param bytesRead receives the byte count of each read, and may block to throttle the check
      */
-    public List<Problem> verifyChecksums(Run run, LongConsumer bytesRead) throws IOException {
-        SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
-        return verifyChecksums(range, IndexFileId.NO_PART, bytesRead);
+    public List<Problem> verifyChecksums(SegmentRange run, LongConsumer bytesRead)
+            throws IOException {
+        return verifyChecksums(run, IndexFileId.NO_PART, bytesRead);
     }
 
     /** Verifies the header and the block checksums of one index file. */
-    @Internal
     public Optional<Problem> verifyFile(String path) throws IOException {
         Optional<IndexFileId> id = IndexFileId.parse(bucketDirectory, path);
         return id.isEmpty()
@@ -340,7 +292,8 @@ public final class IndexCheck {
                 return true;
             }
         }
-        for (Part part : new Bookmarks(device, bucketDirectory, segment).parts()) {
+        for (SegmentPart part :
+                new RecoveryBookmarkFiles(device, bucketDirectory, segment).parts()) {
             var _ = visitTable(own, part.number(), segment, sequences, versions);
         }
         return false;
@@ -355,13 +308,14 @@ public final class IndexCheck {
             NumberVisitor versions)
             throws IOException {
         if (!verifyChecksums(range, part, _ -> {}).isEmpty()) return false;
-        try (Sources sources = new Sources(this)) {
+        try (IndexFileMapper sources = new IndexFileMapper(this)) {
             for (var file : sources.map(device, range, part).entrySet()) {
                 switch (file.getKey()) {
                     case EVENT -> {}
                     case PARTITION ->
-                            new SeriesIndexFile(file.getValue()).forEach(segment, sequences);
-                    case STREAM -> new SeriesIndexFile(file.getValue()).forEach(segment, versions);
+                            new PositionIndexFile(file.getValue()).forEach(segment, sequences);
+                    case STREAM ->
+                            new PositionIndexFile(file.getValue()).forEach(segment, versions);
                 }
             }
         }
@@ -412,65 +366,5 @@ public final class IndexCheck {
 
     private IndexFileId idOf(IndexKind kind, int firstSegment, int lastSegment) {
         return new IndexFileId(bucketDirectory, kind, firstSegment, lastSegment);
-    }
-
-    /**
-     * @deprecated Use {@link #add(OpenIndex, EventSink.Event)}.
-     */
-    @Deprecated
-    public static long add(
-            OpenIndex index,
-            int partitionId,
-            long partitionSequence,
-            long streamKeyHigh,
-            long streamKeyLow,
-            long streamVersion,
-            boolean hasDefaultPartitionKey,
-            long eventIdHigh,
-            long eventIdLow,
-            long frameFileOffset) {
-        return add(
-                index,
-                new EventSink.Event(
-                        partitionId,
-                        partitionSequence,
-                        streamKeyHigh,
-                        streamKeyLow,
-                        streamVersion,
-                        hasDefaultPartitionKey,
-                        eventIdHigh,
-                        eventIdLow,
-                        frameFileOffset));
-    }
-
-    /**
-     * @deprecated Use {@link #add(OpenIndex, EventSink.Loss)}.
-     */
-    @Deprecated
-    public static void addLost(
-            OpenIndex index,
-            int partitionId,
-            long firstSequence,
-            long endSequence,
-            List<LostEntries.Versions> versions,
-            long frameFileOffset) {
-        add(
-                index,
-                new EventSink.Loss(
-                        partitionId, firstSequence, endSequence, versions, frameFileOffset));
-    }
-
-    /**
-     * @deprecated Use {@link #add(OpenIndex, EventSink.Loss)}.
-     */
-    @Deprecated
-    public static void addLost(OpenIndex index, FrameReader lost) {
-        addLost(
-                index,
-                lost.partitionId(),
-                lost.firstSequence(),
-                lost.endSequence(),
-                lost.lostVersions(),
-                lost.fileOffset());
     }
 }

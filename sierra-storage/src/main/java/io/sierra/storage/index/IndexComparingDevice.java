@@ -2,13 +2,12 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.internal.ForwardingFile;
-import io.sierra.storage.io.internal.ReadOnlyDevice;
+import io.sierra.storage.io.ForwardingFile;
+import io.sierra.storage.io.ReadOnlyDevice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +15,10 @@ import org.jspecify.annotations.Nullable;
  * works because the same frames always produce a byte-identical index.
  */
 final class IndexComparingDevice extends ReadOnlyDevice {
-    private final LongConsumer bytesRead;
-
     private @Nullable ComparingFile currentFile;
 
-    /** Wraps a device. {@code bytesRead} receives the byte count of each read. */
-    IndexComparingDevice(Device device, LongConsumer bytesRead) {
+    IndexComparingDevice(Device device) {
         super(device);
-        this.bytesRead = bytesRead;
     }
 
     /** Thrown when the existing file differs from the bytes being written. */
@@ -48,18 +43,16 @@ final class IndexComparingDevice extends ReadOnlyDevice {
         String path =
                 temporaryPath.substring(
                         0, temporaryPath.length() - IndexPaths.TEMPORARY_SUFFIX.length());
-        ComparingFile file = new ComparingFile(device.openForReading(path), bytesRead);
+        ComparingFile file = new ComparingFile(device.openForReading(path));
         currentFile = file;
         return file;
     }
 
     private static final class ComparingFile extends ForwardingFile {
-        private final LongConsumer bytesRead;
         private long end;
 
-        ComparingFile(DeviceFile actual, LongConsumer bytesRead) {
+        ComparingFile(DeviceFile actual) {
             super(actual);
-            this.bytesRead = bytesRead;
         }
 
         @Override
@@ -80,7 +73,6 @@ final class IndexComparingDevice extends ReadOnlyDevice {
                 throw new DifferenceException(fileOffset + count, "the file is truncated");
             }
             end = Math.max(end, fileOffset + wanted.length);
-            bytesRead.accept(count);
         }
 
         private static String word(byte[] bytes, int at) {

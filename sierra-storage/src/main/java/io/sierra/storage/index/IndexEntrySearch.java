@@ -34,7 +34,7 @@ final class IndexEntrySearch {
 
     /** Returns the index of the last entry at or below the key, or -1 if there is none. */
     long floor(long word0, long word1, long word2) throws CorruptIndexException {
-        long line = BloomFilterLine.number(word0, lineCount);
+        long line = BloomFilterCacheLine.number(word0, lineCount);
         long low = file.firstEntry(line);
         long high = file.firstEntry(line + 1);
         if (low < 0 || low > high || high > count) {
@@ -51,8 +51,8 @@ final class IndexEntrySearch {
     }
 
     /** Adds the probable position of a key's entries to a prefetch list. */
-    void addEntries(long word0, TouchList touchList) throws CorruptIndexException {
-        long line = BloomFilterLine.number(word0, lineCount);
+    void addEntries(long word0, MemoryPrefetchList touchList) throws CorruptIndexException {
+        long line = BloomFilterCacheLine.number(word0, lineCount);
         long low = file.firstEntry(line);
         // A corrupt file may hold any value here; the actual search reports the corruption.
         long high = Math.max(low, file.firstEntry(line + 1));
@@ -65,7 +65,7 @@ final class IndexEntrySearch {
 
     /** Estimates a key's entry index within its filter line's entries, low to high. */
     private long interpolate(long word0, long low, long high) {
-        return low + BloomFilterLine.expectedEntry(word0, lineCount, high - low);
+        return low + BloomFilterCacheLine.expectedEntry(word0, lineCount, high - low);
     }
 
     /** Searches upwards from {@code low}; the first greater entry is in [low, high]. */

@@ -1,7 +1,7 @@
 package io.sierra.storage.index;
 
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.io.SlowPages;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.io.PagePreloader;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ final class IndexFile {
 
     private final IndexFileHeader header;
     private final MemorySegment bytes;
-    private final SlowPages pages;
+    private final PagePreloader pages;
     private final VerifiedPageSet verified;
 
     /** Identifies this opened file in exceptions; shared with its {@link #unverified} views. */
@@ -30,7 +30,7 @@ final class IndexFile {
     private IndexFile(
             IndexFileHeader header,
             MemorySegment bytes,
-            SlowPages pages,
+            PagePreloader pages,
             VerifiedPageSet verified,
             VerifiedPageSet state) {
         this.header = header;
@@ -48,7 +48,7 @@ final class IndexFile {
      */
     static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedPageSet verified)
             throws CorruptIndexException {
-        SlowPages pages = new SlowPages(bytes);
+        PagePreloader pages = new PagePreloader(bytes);
         pages.fetch(0, IndexFileHeader.LENGTH);
         Optional<String> problem = headerProblem(id, bytes, verified);
         if (problem.isPresent()) {
@@ -65,7 +65,7 @@ final class IndexFile {
             throws CorruptIndexException {
         try {
             Optional<String> problem = IndexFileHeader.problem(id, bytes, bytes.byteSize());
-            MappedPages.throwPendingError();
+            MappedPageGuard.throwPendingError();
             return problem;
         } catch (InternalError e) {
             throw new CorruptIndexException(id, state, "the header cannot be read", e);
@@ -131,27 +131,27 @@ final class IndexFile {
 
     /** Returns false if the Bloom filter proves that the file has no entry for a hash. */
     boolean mayContain(long hash) throws CorruptIndexException {
-        return BloomFilterLine.mayContain(this, linePosition(filterLineNumber(hash)), hash);
+        return BloomFilterCacheLine.mayContain(this, linePosition(filterLineNumber(hash)), hash);
     }
 
     /** Returns the value, 0 or 1, of the first filter bit that {@link #mayContain} tests. */
     long filterBit(long hash) throws CorruptIndexException {
-        return BloomFilterLine.firstBit(this, linePosition(filterLineNumber(hash)), hash);
+        return BloomFilterCacheLine.firstBit(this, linePosition(filterLineNumber(hash)), hash);
     }
 
     /** Adds a filter line to a prefetch list, unless the line number is out of range. */
-    void addFilterLine(long line, TouchList touchList) {
+    void addFilterLine(long line, MemoryPrefetchList touchList) {
         if (line < header.filterLineCount()) {
             prefetch(lineOffset(line), lineOffset(line + 1), touchList);
         }
     }
 
     long filterLineNumber(long hash) {
-        return BloomFilterLine.number(hash, header.filterLineCount());
+        return BloomFilterCacheLine.number(hash, header.filterLineCount());
     }
 
     /** Adds a payload range to a prefetch list, or else starts reading the range from the disk. */
-    void prefetch(long startOffset, long endOffset, TouchList touchList) {
+    void prefetch(long startOffset, long endOffset, MemoryPrefetchList touchList) {
         long start = positionOf(startOffset);
         long end = positionOf(endOffset - 1) + 1;
         if (pages.request(start, end)) {
@@ -165,15 +165,15 @@ final class IndexFile {
     long firstEntry(long line) throws CorruptIndexException {
         return line == header.filterLineCount()
                 ? header.entryCount()
-                : BloomFilterLine.firstEntry(this, linePosition(line));
+                : BloomFilterCacheLine.firstEntry(this, linePosition(line));
     }
 
     private long linePosition(long line) throws CorruptIndexException {
-        return position(lineOffset(line), BloomFilterLine.LENGTH);
+        return position(lineOffset(line), BloomFilterCacheLine.LENGTH);
     }
 
     private long lineOffset(long line) {
-        return header.filterOffset() + line * BloomFilterLine.LENGTH;
+        return header.filterOffset() + line * BloomFilterCacheLine.LENGTH;
     }
 
     /** Creates the exception for contents that are inconsistent, internally or with an index. */
@@ -229,7 +229,7 @@ final class IndexFile {
         try {
             pages.fetch(start, start + length);
             MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, start, copy, 0, length);
-            MappedPages.throwPendingError();
+            MappedPageGuard.throwPendingError();
         } catch (InternalError e) {
             throw new CorruptIndexException(
                     header.id(),

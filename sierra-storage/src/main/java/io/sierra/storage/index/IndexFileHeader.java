@@ -8,8 +8,9 @@ import java.util.Optional;
  * The first {@value #LENGTH} payload bytes of an index file, covered by the first block's checksum.
  * See docs/reference/index-format.md#index-header for the fields.
  *
- * <p>The header is followed by {@link BloomFilterLine}s, entries ({@link EventEntry} or {@link
- * SeriesEntry}) and postings, each zero-padded to a multiple of {@value IndexBlock#ALIGNMENT}.
+ * <p>The header is followed by {@link BloomFilterCacheLine}s, entries ({@link
+ * EventIdIndexEntryLayout} or {@link PositionIndexEntryLayout}) and postings, each zero-padded to a
+ * multiple of {@value IndexBlock#ALIGNMENT}.
  */
 record IndexFileHeader(
         IndexFileId id,
@@ -38,12 +39,12 @@ record IndexFileHeader(
     /** Creates a header whose Bloom filter is sized for the number of entries. */
     static IndexFileHeader of(
             IndexFileId id, long dataLengthBytes, long entryCount, long postingCount) {
-        long lines = BloomFilterLine.countFor(entryCount);
+        long lines = BloomFilterCacheLine.countFor(entryCount);
         return new IndexFileHeader(
-                id, dataLengthBytes, entryCount, lines, postingCount, IdTime.UNKNOWN);
+                id, dataLengthBytes, entryCount, lines, postingCount, EventIdTimestamp.UNKNOWN);
     }
 
-    /** Returns the header of an event index with the given highest {@link IdTime}. */
+    /** Returns the header of an event index with the given highest {@link EventIdTimestamp}. */
     IndexFileHeader withNewestIdTime(long time) {
         return new IndexFileHeader(
                 id, dataLengthBytes, entryCount, filterLineCount, postingCount, time);
@@ -54,7 +55,7 @@ record IndexFileHeader(
     }
 
     long entriesOffset() {
-        return IndexBlock.aligned(LENGTH + filterLineCount * BloomFilterLine.LENGTH);
+        return IndexBlock.aligned(LENGTH + filterLineCount * BloomFilterCacheLine.LENGTH);
     }
 
     long postingsOffset() {

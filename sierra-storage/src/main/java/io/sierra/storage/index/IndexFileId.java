@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * a misplaced file is detected.
  *
  * @param lastSegment inclusive; equals {@code firstSegment} except in a run
- * @param part number of the segment's {@link Part}, or {@link #NO_PART}
+ * @param part number of the segment's {@link SegmentPart}, or {@link #NO_PART}
  */
 record IndexFileId(
         String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment, int part) {

@@ -25,8 +25,8 @@ enum IndexKind {
 
     int entryLength() {
         return switch (this) {
-            case EVENT -> EventEntry.LENGTH;
-            case PARTITION, STREAM -> SeriesEntry.LENGTH;
+            case EVENT -> EventIdIndexEntryLayout.LENGTH;
+            case PARTITION, STREAM -> PositionIndexEntryLayout.LENGTH;
         };
     }
 }

@@ -12,10 +12,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges a bucket's index tables in the background, so that lookups search few tables: parts into a
- * segment table, and segment tables into runs. {@link MergeLanes} schedules the required merges,
- * and optional merges run when the bucket is idle. A run is rewritten once half of it is stale; see
- * {@link ReindexedSegmentTracker}.
+ * Merges a bucket's on-disk indexes (<i>tables</i>) in the background, so that lookups search few
+ * of them: the tables of a segment's parts into one per segment, and those into <i>runs</i> that
+ * cover several segments. {@link MergeScheduler} schedules the required merges, and optional merges
+ * run when the bucket is idle. A run is rewritten once half of it is stale; see {@link
+ * ReindexedSegmentTracker}.
  */
 final class IndexMerger implements AutoCloseable {
     private static final long MAX_QUIET_MILLIS = TimeUnit.DAYS.toMillis(1);
@@ -23,7 +24,7 @@ final class IndexMerger implements AutoCloseable {
     private final IndexSnapshotManager snapshots;
     private final IndexTableStore store;
     private final IndexReplacer replacer;
-    private final MergeLanes lanes;
+    private final MergeScheduler lanes;
 
     private final BackgroundTask idleMergeTask;
 
@@ -45,7 +46,7 @@ final class IndexMerger implements AutoCloseable {
         this.store = store;
         this.replacer = replacer;
         quietMillis = options.quietMillis();
-        lanes = MergeLanes.of(bucketDirectory, new MergeableTables(), options);
+        lanes = MergeScheduler.of(bucketDirectory, new MergeableTables(), options);
         idleMergeTask =
                 new BackgroundTask(
                         "cleaning up the indexes of " + bucketDirectory,
@@ -60,7 +61,7 @@ final class IndexMerger implements AutoCloseable {
                         this::rewriteNextStaleRun);
     }
 
-    MergeLanes lanes() {
+    MergeScheduler lanes() {
         return lanes;
     }
 
@@ -89,7 +90,7 @@ final class IndexMerger implements AutoCloseable {
         staleRewriteTask.close();
     }
 
-    private final class MergeableTables implements MergeLanes.Merged {
+    private final class MergeableTables implements MergeScheduler.Merged {
         @Override
         public List<SegmentRange> ranges() {
             return snapshots.peek().wholeTables().stream().map(IndexTable::segments).toList();
@@ -129,7 +130,7 @@ final class IndexMerger implements AutoCloseable {
             return false;
         }
         try {
-            return lanes.merge(MergePlan::nextWhenIdle, this::runIdleMerge);
+            return lanes.merge(TieredMergePolicy::nextWhenIdle, this::runIdleMerge);
         } catch (IOException e) {
             if (lanes.isStopped() || !lanes.isLate()) throw e;
             // A backlog cancelled the merge. Wait for a longer idle period next time.
@@ -178,8 +179,8 @@ final class IndexMerger implements AutoCloseable {
     private boolean isHalfStale(IndexTable run) throws IOException {
         Set<Integer> stale = replacer.staleIn(run.segments());
         if (stale.isEmpty()) return false;
-        SeriesIndexFile partitions = run.series(IndexKind.PARTITION);
-        SeriesCursor entries =
+        PositionIndexFile partitions = run.series(IndexKind.PARTITION);
+        PositionIndexCursor entries =
                 partitions.copyingCursor(
                         new SegmentRange(Collections.min(stale), Collections.max(stale)));
         long staleSequences = 0;

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Runs the lookups of a {@link Prefetch} batch against an {@link IndexSnapshot}, one step at a
- * time.
+ * Runs the lookups of a {@link IndexPrefetchBatch} batch against an {@link IndexSnapshot}, one step
+ * at a time.
  *
  * <p>These variants gave no speedup: testing the filters in the loop that loads them; touching the
  * entries of ten tables in the loop that tests their filters (misses more than a few hundred
@@ -14,17 +14,17 @@ import java.util.List;
 final class IndexPrefetcher {
     private final IndexSnapshot snapshot;
     private final IndexSearcher lookups;
-    private final Prefetch wanted;
+    private final IndexPrefetchBatch wanted;
     private final FoundEvent found = new FoundEvent();
 
-    IndexPrefetcher(IndexSnapshot snapshot, IndexSearcher lookups, Prefetch wanted) {
+    IndexPrefetcher(IndexSnapshot snapshot, IndexSearcher lookups, IndexPrefetchBatch wanted) {
         this.snapshot = snapshot;
         this.lookups = lookups;
         this.wanted = wanted;
     }
 
     void run() throws IOException {
-        TouchList places = wanted.places();
+        MemoryPrefetchList places = wanted.places();
         places.addTouched(touchOpen());
         for (int n = 0; n < wanted.count(); n++) {
             wanted.setFirstTable(
@@ -63,7 +63,7 @@ final class IndexPrefetcher {
     }
 
     /** Queues the filter lines table by table, because consecutive reads of one file are faster. */
-    private void addFilters(TouchList places) throws IOException {
+    private void addFilters(MemoryPrefetchList places) throws IOException {
         List<IndexTable> tables = snapshot.tables();
         int first = tables.size();
         for (int n = 0; n < wanted.count(); n++) first = Math.min(first, wanted.firstTable(n));
@@ -101,14 +101,14 @@ final class IndexPrefetcher {
      * Queues each candidate's next filter line, which records where the key's entries end. Few
      * candidates remain per lookup, so the lines are not grouped by table.
      */
-    private void addNextFilters(int n, TouchList places) throws IOException {
+    private void addNextFilters(int n, MemoryPrefetchList places) throws IOException {
         for (long remaining = wanted.candidates(n); remaining != 0; remaining &= remaining - 1) {
             IndexFile file = firstCandidate(n, remaining).file(wanted.kind(n));
             file.addFilterLine(file.filterLineNumber(wanted.keyHigh(n)) + 1, places);
         }
     }
 
-    private void addEntries(int n, TouchList places) throws IOException {
+    private void addEntries(int n, MemoryPrefetchList places) throws IOException {
         for (long remaining = wanted.candidates(n); remaining != 0; remaining &= remaining - 1) {
             firstCandidate(n, remaining)
                     .search(wanted.kind(n))
@@ -121,7 +121,7 @@ final class IndexPrefetcher {
     }
 
     private long locate(int n) throws IOException {
-        CandidateTableIterator candidates =
+        CandidateIndexTableIterator candidates =
                 lookups.candidates(
                         snapshot,
                         wanted.firstTable(n),

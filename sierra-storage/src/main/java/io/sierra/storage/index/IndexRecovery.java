@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
-import io.sierra.storage.segment.Bookmark;
+import io.sierra.storage.segment.RecoveryBookmark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class IndexRecovery implements AutoCloseable {
 
     private final BucketIndex index;
     private final IndexTableRecovery tables;
-    private final SegmentEvents frames;
+    private final SegmentEventSource frames;
     private final int openSegment;
 
     /** Tables of the open segment that were written during this startup and lack a bookmark. */
@@ -35,7 +35,10 @@ public final class IndexRecovery implements AutoCloseable {
     private boolean finished;
 
     private IndexRecovery(
-            BucketIndex index, IndexTableRecovery tables, SegmentEvents frames, int openSegment) {
+            BucketIndex index,
+            IndexTableRecovery tables,
+            SegmentEventSource frames,
+            int openSegment) {
         this.openSegment = openSegment;
         this.index = index;
         this.tables = tables;
@@ -54,7 +57,7 @@ public final class IndexRecovery implements AutoCloseable {
             MappingCache mappings,
             String bucketDirectory,
             int sealedSegments,
-            SegmentEvents frames,
+            SegmentEventSource frames,
             IndexOptions options)
             throws IOException {
         BucketIndex index = new BucketIndex(device, mappings, bucketDirectory, frames, options);
@@ -74,7 +77,7 @@ public final class IndexRecovery implements AutoCloseable {
      * @param bookmark supplies the position of the first frame not yet scanned
      * @return the index for subsequent events; {@code open} itself if the write fails
      */
-    public OpenIndex cut(OpenIndex open, Supplier<Bookmark> bookmark) {
+    public OpenIndex cut(OpenIndex open, Supplier<RecoveryBookmark> bookmark) {
         if (!canFlush) return open;
         try {
             IndexTable table = index.store().writeUnmarked(open, bookmark.get());
@@ -121,8 +124,8 @@ public final class IndexRecovery implements AutoCloseable {
     }
 
     private long endOf(IndexTableRecovery.UnindexedPart unindexed) throws IOException {
-        Part part = unindexed.part();
-        Bookmark to = part.to();
+        SegmentPart part = unindexed.part();
+        RecoveryBookmark to = part.to();
         if (to != null) return to.fileOffset();
         int segment = unindexed.segment();
         return part.isWhole() ? frames.replayBytes(segment) : frames.dataLengthBytes(segment);

@@ -134,7 +134,7 @@ final class IndexReplacer {
     }
 
     private IndexTable rebuild(int segment) throws IOException {
-        return store.rebuild(segment, Part.WHOLE, _ -> {});
+        return store.rebuild(segment, SegmentPart.WHOLE, _ -> {});
     }
 
     private List<IndexTable> openSegments(SegmentRange range) throws IOException {

@@ -1,6 +1,6 @@
 package io.sierra.storage.index;
 
-import io.sierra.storage.io.SlowPages;
+import io.sierra.storage.io.PagePreloader;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +17,9 @@ final class IndexSearcher {
             long last = index.series(kind).lastNumber(keyHigh, keyLow);
             if (last >= 0) return last;
         }
-        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
+        CandidateIndexTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
-            SeriesIndexFile series = candidates.table().series(kind);
+            PositionIndexFile series = candidates.table().series(kind);
             long last = series.lastNumber(keyHigh, keyLow);
             if (last >= 0) return last;
         }
@@ -39,16 +39,16 @@ final class IndexSearcher {
         Arrays.fill(locations, 0, max, FrameLocation.NONE);
         long end = first + max;
         for (OpenIndex index : snapshot.open()) {
-            MemorySeriesIndex series = index.series(kind);
+            MemoryPositionIndex series = index.series(kind);
             end = series.locate(keyHigh, keyLow, first, end, index.segmentNumber(), locations);
             if (end <= first) return countLocated(locations, max);
         }
-        if (first == 0 && SlowPages.hasRecentMisses()) {
+        if (first == 0 && PagePreloader.hasRecentMisses()) {
             requestEntries(snapshot, kind, keyHigh);
         }
-        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
+        CandidateIndexTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
-            SeriesIndexFile series = candidates.table().series(kind);
+            PositionIndexFile series = candidates.table().series(kind);
             end = series.locate(keyHigh, keyLow, first, end, locations);
             if (end <= first) return countLocated(locations, max);
         }
@@ -60,7 +60,7 @@ final class IndexSearcher {
      */
     private static void requestEntries(IndexSnapshot snapshot, IndexKind kind, long keyHigh)
             throws IOException {
-        TouchList resident = new TouchList();
+        MemoryPrefetchList resident = new MemoryPrefetchList();
         for (IndexTable table : snapshot.tables()) {
             IndexFile file = table.file(kind);
             file.addFilterLine(file.filterLineNumber(keyHigh), resident);
@@ -87,7 +87,7 @@ final class IndexSearcher {
             long number,
             FoundEvent found)
             throws IOException {
-        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
+        CandidateIndexTableIterator candidates = candidates(snapshot, kind, keyHigh);
         return lastUpTo(snapshot, kind, keyHigh, keyLow, number, found, candidates);
     }
 
@@ -99,16 +99,16 @@ final class IndexSearcher {
             long keyLow,
             long number,
             FoundEvent found,
-            CandidateTableIterator candidates)
+            CandidateIndexTableIterator candidates)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
-            MemorySeriesIndex series = index.series(kind);
+            MemoryPositionIndex series = index.series(kind);
             long last =
                     series.lastNumberUpTo(keyHigh, keyLow, number, index.segmentNumber(), found);
             if (last >= 0) return last;
         }
         while (candidates.next()) {
-            SeriesIndexFile series = candidates.table().series(kind);
+            PositionIndexFile series = candidates.table().series(kind);
             long last = series.lastNumberUpTo(keyHigh, keyLow, number, found);
             if (last >= 0) return last;
         }
@@ -123,9 +123,9 @@ final class IndexSearcher {
             long found = index.series(kind).firstNumberFrom(keyHigh, keyLow, number);
             if (found >= 0) first = found; // older indexes come later and hold lower numbers
         }
-        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
+        CandidateIndexTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
-            SeriesIndexFile series = candidates.table().series(kind);
+            PositionIndexFile series = candidates.table().series(kind);
             long found = series.firstNumberFrom(keyHigh, keyLow, number);
             if (found >= 0) first = found;
         }
@@ -133,10 +133,11 @@ final class IndexSearcher {
     }
 
     /** Offers a hash's locations to the predicate, newest first; true if one is accepted. */
-    boolean findEvent(IndexSnapshot snapshot, long hash, long idTime, LocationPredicate candidate)
+    boolean findEvent(
+            IndexSnapshot snapshot, long hash, long idTime, FrameLocationPredicate candidate)
             throws IOException {
         int from = snapshot.tablesWithout(IndexKind.EVENT, hash, idTime);
-        CandidateTableIterator candidates =
+        CandidateIndexTableIterator candidates =
                 candidates(snapshot, from, IndexKind.EVENT, hash, idTime);
         return findEvent(snapshot, hash, candidates, candidate);
     }
@@ -144,8 +145,8 @@ final class IndexSearcher {
     boolean findEvent(
             IndexSnapshot snapshot,
             long hash,
-            CandidateTableIterator candidates,
-            LocationPredicate candidate)
+            CandidateIndexTableIterator candidates,
+            FrameLocationPredicate candidate)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
             if (findEvent(index, hash, candidate)) return true;
@@ -163,7 +164,7 @@ final class IndexSearcher {
         return fresh;
     }
 
-    private static boolean findEvent(OpenIndex index, long hash, LocationPredicate candidate)
+    private static boolean findEvent(OpenIndex index, long hash, FrameLocationPredicate candidate)
             throws IOException {
         long units = FrameLocation.UNITS_END;
         while ((units = index.events().newestBelow(hash, units)) >= 0) {
@@ -173,7 +174,8 @@ final class IndexSearcher {
         return false;
     }
 
-    private static boolean findEvent(EventIndexFile events, long hash, LocationPredicate candidate)
+    private static boolean findEvent(
+            EventIdIndexFile events, long hash, FrameLocationPredicate candidate)
             throws IOException {
         long location = Long.MAX_VALUE;
         while ((location = events.newestBelow(hash, location)) != FrameLocation.NONE) {
@@ -182,14 +184,19 @@ final class IndexSearcher {
         return false;
     }
 
-    private CandidateTableIterator candidates(IndexSnapshot snapshot, IndexKind kind, long hash) {
+    private CandidateIndexTableIterator candidates(
+            IndexSnapshot snapshot, IndexKind kind, long hash) {
         return candidates(
-                snapshot, snapshot.tablesWithout(kind, hash, IdTime.NONE), kind, hash, IdTime.NONE);
+                snapshot,
+                snapshot.tablesWithout(kind, hash, EventIdTimestamp.NONE),
+                kind,
+                hash,
+                EventIdTimestamp.NONE);
     }
 
     /** Returns the candidate tables for a hash, skipping the {@code from} newest tables. */
-    CandidateTableIterator candidates(
+    CandidateIndexTableIterator candidates(
             IndexSnapshot snapshot, int from, IndexKind kind, long hash, long idTime) {
-        return new CandidateTableIterator(snapshot.tables(), from, kind, hash, idTime, cost);
+        return new CandidateIndexTableIterator(snapshot.tables(), from, kind, hash, idTime, cost);
     }
 }

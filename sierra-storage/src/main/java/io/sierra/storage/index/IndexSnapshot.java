@@ -16,7 +16,7 @@ final class IndexSnapshot extends RefCounted {
 
     private final List<OpenIndex> open;
     private final List<IndexTable> tables;
-    private final RecentFilters recent;
+    private final RecentKeyBloomFilters recent;
 
     /**
      * Numbers of newest tables that can be skipped if {@link #recent} excludes a stream or an id.
@@ -25,11 +25,11 @@ final class IndexSnapshot extends RefCounted {
 
     private final int idTables;
 
-    /** The highest {@link IdTime} of all tables. */
+    /** The highest {@link EventIdTimestamp} of all tables. */
     private final long newestIdTime;
 
     /** Creates a snapshot from in-memory indexes and older tables, both newest first. */
-    IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentFilters recent) {
+    IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentKeyBloomFilters recent) {
         super(1);
         this.open = List.copyOf(open);
         this.tables = List.copyOf(tables);
@@ -39,11 +39,11 @@ final class IndexSnapshot extends RefCounted {
         this.newestIdTime =
                 tables.stream()
                         .mapToLong(IndexTable::newestIdTime)
-                        .reduce(IdTime.NONE, IdTime::merge);
+                        .reduce(EventIdTimestamp.NONE, EventIdTimestamp::merge);
         this.tables.forEach(IndexTable::retain);
     }
 
-    private static int coveredBy(RecentKeyFilter filter, List<IndexTable> tables) {
+    private static int coveredBy(RecentKeyBloomFilter filter, List<IndexTable> tables) {
         int covered = (int) tables.stream().takeWhile(filter::covers).count();
         return covered < MIN_RECENT_TABLES ? 0 : covered;
     }
@@ -53,17 +53,17 @@ final class IndexSnapshot extends RefCounted {
         return (int) open.stream().filter(OpenIndex::isSealed).count();
     }
 
-    RecentFilters recent() {
+    RecentKeyBloomFilters recent() {
         return recent;
     }
 
     /**
      * Returns the number of newest tables that certainly do not contain a key.
      *
-     * @param idTime of an event id; {@link IdTime#NONE} for other keys
+     * @param idTime of an event id; {@link EventIdTimestamp#NONE} for other keys
      */
     int tablesWithout(IndexKind kind, long keyHigh, long idTime) {
-        if (!IdTime.canHold(newestIdTime, idTime)) {
+        if (!EventIdTimestamp.canHold(newestIdTime, idTime)) {
             return tables.size();
         }
         int covered = filteredTables(kind, idTime);
@@ -78,12 +78,12 @@ final class IndexSnapshot extends RefCounted {
     private int filteredTables(IndexKind kind, long idTime) {
         return switch (kind) {
             case STREAM -> streamTables;
-            case EVENT -> idTime == IdTime.NONE ? idTables : 0;
+            case EVENT -> idTime == EventIdTimestamp.NONE ? idTables : 0;
             case PARTITION -> 0;
         };
     }
 
-    private RecentKeyFilter filterOf(IndexKind kind) {
+    private RecentKeyBloomFilter filterOf(IndexKind kind) {
         return kind == IndexKind.STREAM ? recent.streams() : recent.ids();
     }
 
@@ -92,7 +92,7 @@ final class IndexSnapshot extends RefCounted {
         return tables.reversed().stream().takeWhile(table -> !table.isPart()).toList();
     }
 
-    /** Returns the exclusive {@link Part#position} at which the tables end. */
+    /** Returns the exclusive {@link SegmentPart#position} at which the tables end. */
     long tablesEnd() {
         return tables.isEmpty() ? 0 : tables.getFirst().endPosition();
     }

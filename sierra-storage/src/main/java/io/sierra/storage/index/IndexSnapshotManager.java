@@ -1,7 +1,7 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.SlowPages;
+import io.sierra.storage.io.PagePreloader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,13 +19,13 @@ final class IndexSnapshotManager {
 
     @Published
     private volatile IndexSnapshot current =
-            new IndexSnapshot(List.of(), List.of(), RecentFilters.NONE);
+            new IndexSnapshot(List.of(), List.of(), RecentKeyBloomFilters.NONE);
 
     @Published private volatile boolean closed;
 
     /** Returns the current snapshot, which the caller must release. Throws if closed. */
     IndexSnapshot acquire() throws IOException {
-        SlowPages.refresh();
+        PagePreloader.refresh();
         while (!closed) {
             IndexSnapshot snapshot = current;
             if (snapshot.tryRetain()) return snapshot;
@@ -57,7 +57,7 @@ final class IndexSnapshotManager {
     }
 
     /** Replaces an in-memory index with its flushed table, and updates the filters. */
-    synchronized void seal(OpenIndex index, IndexTable table, RecentFilters.Update keys) {
+    synchronized void seal(OpenIndex index, IndexTable table, RecentKeyBloomFilters.Update keys) {
         List<OpenIndex> open = new ArrayList<>(current.open());
         open.remove(index);
         List<IndexTable> fresh = List.of(table);
@@ -65,15 +65,16 @@ final class IndexSnapshotManager {
     }
 
     /** Installs the older half of the stream filter, unless the filter already has both halves. */
-    synchronized void cover(RecentKeyFilter.FilterHalf older) {
-        RecentKeyFilter recent = current.recent().streams();
+    synchronized void cover(RecentKeyBloomFilter.FilterHalf older) {
+        RecentKeyBloomFilter recent = current.recent().streams();
         if (recent.older() == null) {
             replace(
                     current.open(),
                     current.tables(),
                     List.of(),
-                    new RecentFilters(
-                            new RecentKeyFilter(recent.newer(), older), current.recent().ids()));
+                    new RecentKeyBloomFilters(
+                            new RecentKeyBloomFilter(recent.newer(), older),
+                            current.recent().ids()));
         }
     }
 
@@ -94,13 +95,12 @@ final class IndexSnapshotManager {
 
     IndexStatus status(long rebuilds, @Nullable String lastError, boolean areMergesLate) {
         IndexSnapshot now = current;
-        long bytes = now.open().stream().mapToLong(OpenIndex::memoryBytes).sum();
+
         int runs = (int) now.tables().stream().filter(t -> !t.isSingleSegment()).count();
         int parts = (int) now.tables().stream().filter(IndexTable::isPart).count();
         return new IndexStatus(
                 now.pendingSeals(),
                 now.open().size(),
-                bytes,
                 now.tables().size() - runs - parts,
                 runs,
                 rebuilds,
@@ -132,7 +132,7 @@ final class IndexSnapshotManager {
             List<OpenIndex> open,
             List<IndexTable> tables,
             List<IndexTable> fresh,
-            RecentFilters recent) {
+            RecentKeyBloomFilters recent) {
         if (closed) {
             fresh.forEach(IndexTable::discard);
             return;

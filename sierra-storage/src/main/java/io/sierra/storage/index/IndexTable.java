@@ -8,30 +8,32 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The three memory-mapped index files of a {@link Part}, a segment or a run. Each {@link
- * IndexSnapshot} that contains the table holds one reference, and the last release closes the
- * files' leases.
+ * An immutable on-disk index: three memory-mapped files that locate events by id, by stream and by
+ * partition. A table covers a {@link SegmentPart} of a segment, one segment, or several merged
+ * segments (a <i>run</i>). Each {@link IndexSnapshot} that contains the table holds one reference,
+ * and the last release closes the files' leases.
  */
 final class IndexTable {
     private final SegmentRange segments;
-    private final Part part;
+    private final SegmentPart part;
     private final List<Lease> leases = new ArrayList<>();
-    private final EventIndexFile events;
-    private final SeriesIndexFile partitions;
-    private final SeriesIndexFile streams;
+    private final EventIdIndexFile events;
+    private final PositionIndexFile partitions;
+    private final PositionIndexFile streams;
     private final long newestIdTime;
     private final AtomicInteger references = new AtomicInteger();
 
     private IndexTable(
-            MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
+            MappingCache mappings, String bucketDirectory, SegmentRange segments, SegmentPart part)
             throws IOException {
         this.segments = segments;
         this.part = part;
         try {
-            this.events = new EventIndexFile(lease(mappings, bucketDirectory, IndexKind.EVENT));
+            this.events = new EventIdIndexFile(lease(mappings, bucketDirectory, IndexKind.EVENT));
             this.partitions =
-                    new SeriesIndexFile(lease(mappings, bucketDirectory, IndexKind.PARTITION));
-            this.streams = new SeriesIndexFile(lease(mappings, bucketDirectory, IndexKind.STREAM));
+                    new PositionIndexFile(lease(mappings, bucketDirectory, IndexKind.PARTITION));
+            this.streams =
+                    new PositionIndexFile(lease(mappings, bucketDirectory, IndexKind.STREAM));
             this.newestIdTime = events.file().header().newestIdTime();
         } catch (IOException | RuntimeException | Error e) {
             returnLeases();
@@ -47,16 +49,16 @@ final class IndexTable {
      */
     static IndexTable open(MappingCache mappings, String bucketDirectory, SegmentRange segments)
             throws IOException {
-        return open(mappings, bucketDirectory, segments, Part.WHOLE);
+        return open(mappings, bucketDirectory, segments, SegmentPart.WHOLE);
     }
 
     static IndexTable open(
-            MappingCache mappings, String bucketDirectory, SegmentRange segments, Part part)
+            MappingCache mappings, String bucketDirectory, SegmentRange segments, SegmentPart part)
             throws IOException {
         return new IndexTable(mappings, bucketDirectory, segments, part);
     }
 
-    Part part() {
+    SegmentPart part() {
         return part;
     }
 
@@ -64,14 +66,14 @@ final class IndexTable {
         return !part.isWhole();
     }
 
-    /** Returns the {@link Part#position} at which this table starts. */
+    /** Returns the {@link SegmentPart#position} at which this table starts. */
     long position() {
-        return Part.position(segments.first(), part.number());
+        return SegmentPart.position(segments.first(), part.number());
     }
 
-    /** Returns the {@link Part#position} at which the next table starts. */
+    /** Returns the {@link SegmentPart#position} at which the next table starts. */
     long endPosition() {
-        return part.isLast() ? Part.position(segments.last() + 1, 0) : position() + 1;
+        return part.isLast() ? SegmentPart.position(segments.last() + 1, 0) : position() + 1;
     }
 
     SegmentRange segments() {
@@ -87,12 +89,14 @@ final class IndexTable {
         return newestIdTime;
     }
 
-    /** Returns false if an id with this {@link IdTime} is newer than all ids of the table. */
+    /**
+     * Returns false if an id with this {@link EventIdTimestamp} is newer than all ids of the table.
+     */
     boolean canHold(long idTime) {
-        return IdTime.canHold(newestIdTime, idTime);
+        return EventIdTimestamp.canHold(newestIdTime, idTime);
     }
 
-    EventIndexFile events() {
+    EventIdIndexFile events() {
         return events;
     }
 
@@ -100,7 +104,7 @@ final class IndexTable {
         return kind == IndexKind.EVENT ? events.file() : series(kind).file();
     }
 
-    SeriesIndexFile series(IndexKind kind) {
+    PositionIndexFile series(IndexKind kind) {
         return kind == IndexKind.STREAM ? streams : partitions;
     }
 

@@ -20,11 +20,12 @@ final class IndexTableLocator {
             throws IOException {
         IndexTable whole = open(device, mappings, bucketDirectory, segment);
         if (whole != null) return List.of(whole);
-        List<Part> parts = new Bookmarks(device, bucketDirectory, segment).parts();
+        List<SegmentPart> parts =
+                new RecoveryBookmarkFiles(device, bucketDirectory, segment).parts();
         SegmentRange range = new SegmentRange(segment, segment);
         List<IndexTable> tables = new ArrayList<>();
         try {
-            for (Part part : parts) {
+            for (SegmentPart part : parts) {
                 tables.add(IndexTable.open(mappings, bucketDirectory, range, part));
                 if (part.isLast()) return tables;
             }

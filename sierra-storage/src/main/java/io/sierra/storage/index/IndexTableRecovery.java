@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selects the index tables to use at startup: the largest complete runs, then the tables of
- * segments that no run covers, then part tables. See
- * docs/reference/recovery.md#missing-or-invalid-files for the rules.
+ * Selects which of a bucket's on-disk indexes (<i>tables</i>) to use at startup. It prefers the
+ * largest complete merged tables, then the tables of single segments, then those of parts of a
+ * segment. See docs/reference/recovery.md#missing-or-invalid-files for the rules.
  */
 final class IndexTableRecovery {
     private static final Logger log = LoggerFactory.getLogger(IndexTableRecovery.class);
@@ -33,19 +33,19 @@ final class IndexTableRecovery {
     private final Deque<UnindexedPart> missing = new ArrayDeque<>();
 
     /** The remainder of the open segment, after its flushed parts. */
-    private Part openPart = Part.WHOLE;
+    private SegmentPart openPart = SegmentPart.WHOLE;
 
     /** Merged indexes that prove a missing last segment existed; kept until rebuilds end. */
     private final List<SegmentRange> runsOfLostSegments = new ArrayList<>();
 
     /** A segment, or part of a segment, that has no index table. */
-    record UnindexedPart(int segment, Part part) {}
+    record UnindexedPart(int segment, SegmentPart part) {}
 
     /** First of the newest segments whose index cannot be written yet and stays in memory. */
     private int firstDeferred;
 
     /** The remainder of segment {@link #firstDeferred}, after its flushed parts. */
-    private Part deferredPart = Part.WHOLE;
+    private SegmentPart deferredPart = SegmentPart.WHOLE;
 
     private IndexTableRecovery(IndexTableStore store, int sealedSegments) {
         this.store = store;
@@ -60,7 +60,8 @@ final class IndexTableRecovery {
             recovery.openRuns();
             recovery.openSegments();
             recovery.openPart =
-                    Objects.requireNonNullElse(recovery.openParts(sealedSegments), Part.WHOLE);
+                    Objects.requireNonNullElse(
+                            recovery.openParts(sealedSegments), SegmentPart.WHOLE);
             return recovery;
         } catch (IOException | RuntimeException | Error e) {
             recovery.discard();
@@ -72,7 +73,7 @@ final class IndexTableRecovery {
         return List.copyOf(missing);
     }
 
-    Part openPart() {
+    SegmentPart openPart() {
         return openPart;
     }
 
@@ -91,7 +92,7 @@ final class IndexTableRecovery {
         for (int segment = firstDeferred; segment < sealedSegments; segment++) {
             deferred.add(
                     new UnindexedPart(
-                            segment, segment == firstDeferred ? deferredPart : Part.WHOLE));
+                            segment, segment == firstDeferred ? deferredPart : SegmentPart.WHOLE));
         }
         tables.stream()
                 .filter(table -> table.segments().first() == sealedSegments && isDeferred(table))
@@ -159,7 +160,7 @@ final class IndexTableRecovery {
             return store.openSegment(segment);
         } catch (CorruptIndexException e) {
             logMissing(e);
-            return store.rebuild(segment, Part.WHOLE, _ -> {});
+            return store.rebuild(segment, SegmentPart.WHOLE, _ -> {});
         }
     }
 
@@ -197,7 +198,7 @@ final class IndexTableRecovery {
                     store.deleteTemporaries(segment);
                     openSegment(segment);
                 } catch (IOException e) {
-                    UnindexedPart whole = new UnindexedPart(segment, Part.WHOLE);
+                    UnindexedPart whole = new UnindexedPart(segment, SegmentPart.WHOLE);
                     if (canDefer(whole)) {
                         deferFrom(whole, e);
                     } else {
@@ -213,7 +214,7 @@ final class IndexTableRecovery {
         try {
             tables.add(store.openSegment(segment));
         } catch (CorruptIndexException e) {
-            Part rest = openParts(segment);
+            SegmentPart rest = openParts(segment);
             if (rest != null) {
                 logMissing(e);
                 missing.add(new UnindexedPart(segment, rest));
@@ -231,16 +232,16 @@ final class IndexTableRecovery {
     }
 
     /** Opens a segment's part tables, and returns the unindexed remainder, or null if none. */
-    private @Nullable Part openParts(int segment) throws IOException {
+    private @Nullable SegmentPart openParts(int segment) throws IOException {
         List<IndexTable> parts = store.openParts(segment);
-        if (parts.isEmpty()) return Part.WHOLE;
-        Part last = parts.getLast().part();
-        Part rest = last.isLast() ? null : last.rest();
+        if (parts.isEmpty()) return SegmentPart.WHOLE;
+        SegmentPart last = parts.getLast().part();
+        SegmentPart rest = last.isLast() ? null : last.rest();
         if (rest != null
                 && segment < sealedSegments
                 && store.eventsBetween(segment, rest, segment + 1) > MAX_IN_MEMORY) {
             parts.forEach(IndexTable::discard); // only a whole-segment rebuild can spill to disk
-            return Part.WHOLE;
+            return SegmentPart.WHOLE;
         }
         tables.addAll(parts);
         return rest;

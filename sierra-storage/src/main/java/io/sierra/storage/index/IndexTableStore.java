@@ -2,8 +2,8 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
-import io.sierra.storage.segment.Bookmark;
-import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.RecoveryBookmark;
+import io.sierra.storage.segment.SegmentCheckpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes, opens and deletes the index files of one bucket. No two threads write the same files: the
  * flush thread owns new tables, a merge owns the segments that it has claimed in {@link
- * MergeLanes}, and {@link IndexReplacer} holds a lock.
+ * MergeScheduler}, and {@link IndexReplacer} holds a lock.
  *
  * <pre>
  * table      order of steps
@@ -38,7 +38,7 @@ final class IndexTableStore {
     private final Device device;
     private final MappingCache mappings;
     private final String bucketDirectory;
-    private final SegmentEvents frames;
+    private final SegmentEventSource frames;
     private final BooleanSupplier cancelled;
     private final AtomicLong rebuildCount = new AtomicLong();
 
@@ -46,7 +46,7 @@ final class IndexTableStore {
             Device device,
             MappingCache mappings,
             String bucketDirectory,
-            SegmentEvents frames,
+            SegmentEventSource frames,
             BooleanSupplier cancelled) {
         this.device = device;
         this.mappings = mappings;
@@ -60,7 +60,7 @@ final class IndexTableStore {
     }
 
     /** Opens newly written files, invalidating cached mappings of any files that they replaced. */
-    private IndexTable openNew(SegmentRange range, Part part) throws IOException {
+    private IndexTable openNew(SegmentRange range, SegmentPart part) throws IOException {
         device.syncDirectory(directory(range));
         invalidateMappings(range, part.fileNumber());
         return IndexTable.open(mappings, bucketDirectory, range, part);
@@ -76,7 +76,7 @@ final class IndexTableStore {
     List<IndexTable> openParts(int segment) throws IOException {
         List<IndexTable> tables = new ArrayList<>();
         try {
-            for (Part part : bookmarks(segment).parts()) {
+            for (SegmentPart part : bookmarks(segment).parts()) {
                 IndexTable table = openPart(segment, part);
                 if (table == null) break;
                 tables.add(table);
@@ -91,7 +91,7 @@ final class IndexTableStore {
         }
     }
 
-    private @Nullable IndexTable openPart(int segment, Part part) {
+    private @Nullable IndexTable openPart(int segment, SegmentPart part) {
         try {
             return IndexTable.open(mappings, bucketDirectory, rangeOf(segment), part);
         } catch (IOException _) {
@@ -101,7 +101,7 @@ final class IndexTableStore {
 
     private boolean canResumeAfter(IndexTable table) throws IOException {
         int segment = table.segments().first();
-        Bookmark end = table.part().to();
+        RecoveryBookmark end = table.part().to();
         return end == null
                 ? frames.dataLengthBytes(segment) == table.dataLengthBytes()
                 : frames.canGoOnAt(segment, end);
@@ -111,7 +111,7 @@ final class IndexTableStore {
     IndexTable openSegment(int segment) throws IOException {
         long expected = frames.dataLengthBytes(segment);
         IndexTable table = open(rangeOf(segment));
-        if (expected == SegmentEvents.UNKNOWN_LENGTH || expected == table.dataLengthBytes()) {
+        if (expected == SegmentEventSource.UNKNOWN_LENGTH || expected == table.dataLengthBytes()) {
             return table;
         }
         IndexFile file = table.events().file();
@@ -121,15 +121,18 @@ final class IndexTableStore {
     }
 
     /** Replays a part's events, and returns the offset at which they end. Throws if cancelled. */
-    long replay(int segment, Part part, EventSink sink, LongConsumer readBytes) throws IOException {
+    long replay(int segment, SegmentPart part, IndexInputSink sink, LongConsumer readBytes)
+            throws IOException {
         return CancellableSegmentReplay.run(frames, segment, part, sink, readBytes, cancelled);
     }
 
     /** Estimates the number of events between the start of a part and a later segment. */
-    long eventsBetween(int segment, Part part, int laterSegment) {
-        Bookmark from = part.from();
+    long eventsBetween(int segment, SegmentPart part, int laterSegment) {
+        RecoveryBookmark from = part.from();
         long before =
-                from == null ? frames.eventsBefore(segment) : Checkpoint.events(from.positions());
+                from == null
+                        ? frames.eventsBefore(segment)
+                        : SegmentCheckpoint.events(from.positions());
         return frames.eventsBefore(laterSegment) - before;
     }
 
@@ -138,7 +141,7 @@ final class IndexTableStore {
     }
 
     /** Rebuilds the index of a segment or part from the frames. */
-    IndexTable rebuild(int segment, Part part, LongConsumer readBytes) throws IOException {
+    IndexTable rebuild(int segment, SegmentPart part, LongConsumer readBytes) throws IOException {
         IndexTable table;
         if (part.isWhole()) {
             table =
@@ -184,10 +187,10 @@ final class IndexTableStore {
 
         IndexTable run(LongConsumer readBytes) throws IOException {
             try {
-                long end = replay(segment, Part.WHOLE, this::add, readBytes);
+                long end = replay(segment, SegmentPart.WHOLE, this::add, readBytes);
                 IndexTable table;
                 if (written.isEmpty()) {
-                    table = write(index, Part.WHOLE, end, () -> pace);
+                    table = write(index, SegmentPart.WHOLE, end, () -> pace);
                 } else {
                     writePart(end);
                     table = join(written, () -> pace);
@@ -200,7 +203,7 @@ final class IndexTableStore {
             }
         }
 
-        private void add(EventSink.Item item) {
+        private void add(IndexInputSink.Item item) {
             try {
                 if (index.itemCount() >= maxHeapEvents) writePart(item.frameFileOffset());
             } catch (IOException e) {
@@ -211,7 +214,7 @@ final class IndexTableStore {
 
         private void writePart(long end) throws IOException {
             if (written.isEmpty()) deleteParts(segment);
-            written.add(write(index, Part.temporary(written.size()), end, () -> pace));
+            written.add(write(index, SegmentPart.temporary(written.size()), end, () -> pace));
             index = new OpenIndex(segment);
         }
     }
@@ -224,13 +227,13 @@ final class IndexTableStore {
     }
 
     /** Flushes an index part without its bookmark; startup ignores parts that lack one. */
-    IndexTable writeUnmarked(OpenIndex index, Bookmark end) throws IOException {
+    IndexTable writeUnmarked(OpenIndex index, RecoveryBookmark end) throws IOException {
         deleteBookmarksFrom(index.segmentNumber(), index.part());
         return write(index, index.part().endingAt(end), end.fileOffset(), () -> WritePace.PROMPT);
     }
 
     /** Deletes the bookmarks of a part and of all later parts. */
-    void deleteBookmarksFrom(int segment, Part part) throws IOException {
+    void deleteBookmarksFrom(int segment, SegmentPart part) throws IOException {
         bookmarks(segment).deleteFrom(part.number());
     }
 
@@ -260,7 +263,7 @@ final class IndexTableStore {
         }
     }
 
-    private IndexTable write(OpenIndex index, Part part, long end, Supplier<WritePace> pace)
+    private IndexTable write(OpenIndex index, SegmentPart part, long end, Supplier<WritePace> pace)
             throws IOException {
         IndexBuilder writing = new IndexBuilder(device, cancelled, pace);
         frames.noteDamage();
@@ -281,7 +284,7 @@ final class IndexTableStore {
                 last.segments(),
                 parts,
                 last.dataLengthBytes());
-        return openNew(last.segments(), Part.WHOLE);
+        return openNew(last.segments(), SegmentPart.WHOLE);
     }
 
     /**
@@ -303,12 +306,12 @@ final class IndexTableStore {
         writeRun(new IndexBuilder(device, shouldStop, pace), range, inputs, reindexed);
         if (!segmentsWithFiles(range).isEmpty()) {
             writeRun(
-                    new IndexBuilder(new IndexComparingDevice(device, _ -> {}), shouldStop),
+                    new IndexBuilder(new IndexComparingDevice(device), shouldStop),
                     range,
                     inputs,
                     reindexed);
         }
-        return openNew(range, Part.WHOLE);
+        return openNew(range, SegmentPart.WHOLE);
     }
 
     private void writeRun(
@@ -414,8 +417,8 @@ final class IndexTableStore {
         return IndexPaths.directory(bucketDirectory, range.first(), range.last());
     }
 
-    private Bookmarks bookmarks(int segment) {
-        return new Bookmarks(device, bucketDirectory, segment);
+    private RecoveryBookmarkFiles bookmarks(int segment) {
+        return new RecoveryBookmarkFiles(device, bucketDirectory, segment);
     }
 
     private IndexFileId fileOf(SegmentRange range, int part, IndexKind kind) {

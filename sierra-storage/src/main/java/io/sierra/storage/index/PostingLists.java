@@ -3,7 +3,8 @@ package io.sierra.storage.index;
 import io.sierra.storage.concurrent.OwnedBy;
 
 /**
- * In-memory posting lists: the frame offsets of each series, in chunks of 4 to 1,024 offsets.
+ * The posting lists of an in-memory index: for each stream or partition, the file offsets of its
+ * events, stored in chunks of 4 to 1,024 offsets.
  *
  * <p>A list's state is one long. The upper half is the number of offsets. The lower half is the
  * offset itself if there is only one, and otherwise the address of the chunk directory. The chunk

@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Tracks the segments that were reindexed after compaction removed expired events. A covering run
- * keeps its stale entries until it is rewritten. Until then the segment's own index files remain,
- * as input for the rewrite and as a marker that survives a restart.
+ * Tracks the segments that were reindexed after compaction removed expired events. A merged index
+ * (run) that covers such a segment keeps its stale entries until it is rewritten. Until then the
+ * segment's own index files remain, as input for the rewrite and as a marker that survives a
+ * restart.
  *
  * <p>Guarded by the lock of the {@link IndexReplacer}.
  */

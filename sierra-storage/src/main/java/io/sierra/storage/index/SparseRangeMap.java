@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the version or sequence ranges that follow gaps in a {@link MemorySeriesIndex}. The map is
- * sorted, because a partition may have one range per unexpired event. One writer, many readers.
+ * Stores the version or sequence ranges that follow gaps in a {@link MemoryPositionIndex}. The map
+ * is sorted, because a partition may have one range per unexpired event. One writer, many readers.
  */
 final class SparseRangeMap {
     /** Approximate heap size of one range, including its skip list nodes. */
@@ -73,54 +73,29 @@ final class SparseRangeMap {
     }
 
     /** Returns a sorted cursor over all ranges. The index must no longer be written to. */
-    SeriesCursor cursor(int segmentNumber) {
+    PositionIndexCursor cursor(int segment) {
         Iterator<Map.Entry<RangeKey, Range>> entries = ranges.entrySet().iterator();
-        return new SeriesCursor() {
-            private RangeKey start = new RangeKey(0, 0, 0);
-            private Range range = new Range(0, 0, /* hasDefaultPartitionKey= */ false);
+        return new AbstractPositionIndexCursor() {
+            private long state;
 
             @Override
             public boolean next() {
                 if (!entries.hasNext()) return false;
                 Map.Entry<RangeKey, Range> entry = entries.next();
-                start = entry.getKey();
-                range = entry.getValue();
+                Range range = entry.getValue();
+                keyHigh = entry.getKey().keyHigh;
+                keyLow = entry.getKey().keyLow;
+                firstNumber = range.firstNumber;
+                hasDefaultPartitionKey = range.hasDefaultPartitionKey;
+                state = range.state;
+                count = PostingLists.count(state);
+                segmentNumber = segment;
                 return true;
             }
 
             @Override
-            public long keyHigh() {
-                return start.keyHigh;
-            }
-
-            @Override
-            public long keyLow() {
-                return start.keyLow;
-            }
-
-            @Override
-            public long firstNumber() {
-                return range.firstNumber;
-            }
-
-            @Override
-            public boolean hasDefaultPartitionKey() {
-                return range.hasDefaultPartitionKey;
-            }
-
-            @Override
-            public int count() {
-                return PostingLists.count(range.state);
-            }
-
-            @Override
-            public int segmentNumber() {
-                return segmentNumber;
-            }
-
-            @Override
             public int units(int index) {
-                return postings.get(range.state, index);
+                return postings.get(state, index);
             }
         };
     }

@@ -44,7 +44,7 @@ final class ChannelFile implements DeviceFile {
     ChannelFile(Path path, int blockBytes, OpenOption... options) throws IOException {
         this.path = path;
         this.name = path.toString();
-        this.channel = FileChannel.open(path, options);
+        this.channel = FileAccess.open(path, options);
         this.options = new HashSet<>(List.of(options));
         this.options.remove(StandardOpenOption.CREATE_NEW);
         this.blockBytes = blockBytes;

@@ -1,21 +1,17 @@
 package io.sierra.storage.io;
 
-import io.sierra.storage.io.internal.FrameLayout;
-import io.sierra.storage.io.internal.RecordDecoder;
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only view of a compressed segment file, whose reads return the original bytes. */
-final class CompressedFile implements DeviceFile {
+final class CompressedFile extends CompactedFileView {
     /** Replaces bytes that cannot be decoded. Zeros would look like the end of the log. */
     private static final byte CORRUPT = (byte) 0xEE;
 
-    private final DeviceFile file;
     private final CompressedSegment segment;
-    private final CompressedReader reader;
+    private final CompressedSegmentReader reader;
 
     /** The same file, opened for direct I/O, or {@link #file}. */
     private final DeviceFile uncached;
@@ -24,16 +20,16 @@ final class CompressedFile implements DeviceFile {
     private final @Nullable FileWindow window;
 
     /** Callers often read a frame's header and body separately. */
-    private RecordDecoder.@Nullable Frame lastFrame;
+    private CompressedFrameDecoder.@Nullable Frame lastFrame;
 
     private boolean hasReplacedBytes;
 
     CompressedFile(DeviceFile file, @Nullable DeviceFile uncached, CompressedSegment segment) {
-        this.file = file;
+        super(file);
         this.uncached = uncached == null ? file : uncached;
         this.window = uncached == null ? null : new FileWindow(uncached);
         this.segment = segment;
-        this.reader = new CompressedReader(segment, this::readCached, this::readGroup);
+        this.reader = new CompressedSegmentReader(segment, this::readCached, this::readGroup);
     }
 
     private boolean readCached(ByteBuffer target, long offset) throws IOException {
@@ -66,27 +62,29 @@ final class CompressedFile implements DeviceFile {
     }
 
     private void readSome(ByteBuffer target, long offset) throws IOException {
-        CompressedHead head = segment.head();
+        CompressedFileHeader head = segment.head();
         if (offset >= head.dataEnd()) {
             fill(target, target.remaining(), (byte) 0);
-        } else if (offset < CompressedHead.SEGMENT_HEADER_BYTES) {
-            int length = CompressedHead.SEGMENT_HEADER_BYTES;
+        } else if (offset < CompressedFileHeader.SEGMENT_HEADER_BYTES) {
+            int length = CompressedFileHeader.SEGMENT_HEADER_BYTES;
             byte[] header =
                     segment.readMetadata(this::readCached, 0, length, head.segmentHeaderChecksum());
             if (header == null) {
                 fillCorrupt(target, length - offset);
             } else {
                 copy(
-                        new RecordDecoder.Frame(0, length, MemorySegment.ofArray(header)),
+                        new CompressedFrameDecoder.Frame(0, length, MemorySegment.ofArray(header)),
                         offset,
                         target);
             }
         } else if (lastFrame != null && lastFrame.start() <= offset && offset < lastFrame.end()) {
             copy(lastFrame, offset, target);
         } else {
-            CompressedReader.Group group = reader.groupAt(offset);
+            CompressedSegmentReader.Group group = reader.groupAt(offset);
             if (group == null) {
-                long rest = CompressedHead.GROUP_BYTES - offset % CompressedHead.GROUP_BYTES;
+                long rest =
+                        CompressedFileHeader.GROUP_BYTES
+                                - offset % CompressedFileHeader.GROUP_BYTES;
                 fillCorrupt(target, Math.min(rest, head.dataEnd() - offset));
             } else if (group.isVerbatim()) {
                 readVerbatim(group, target, offset);
@@ -99,7 +97,7 @@ final class CompressedFile implements DeviceFile {
         }
     }
 
-    private void readVerbatim(CompressedReader.Group group, ByteBuffer target, long offset)
+    private void readVerbatim(CompressedSegmentReader.Group group, ByteBuffer target, long offset)
             throws IOException {
         long start = group.storedStart() + offset - group.start();
         if (start >= group.storedEnd()) {
@@ -118,7 +116,7 @@ final class CompressedFile implements DeviceFile {
         target.position(target.position() + length);
     }
 
-    private static void copy(RecordDecoder.Frame frame, long offset, ByteBuffer target) {
+    private static void copy(CompressedFrameDecoder.Frame frame, long offset, ByteBuffer target) {
         long length = Math.min(frame.end() - offset, target.remaining());
         target.put(frame.bytes().asSlice(offset - frame.start(), length).asByteBuffer());
     }
@@ -153,51 +151,6 @@ final class CompressedFile implements DeviceFile {
     @Override
     public CompressedSegment compression() {
         return segment;
-    }
-
-    @Override
-    public String name() {
-        return file.name();
-    }
-
-    @Override
-    public boolean isPacked() {
-        return true;
-    }
-
-    @Override
-    public MemorySegment mapAll(Arena arena) throws IOException {
-        return file.mapAll(arena);
-    }
-
-    @Override
-    public MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException {
-        return PackedFile.copyOf(this, fileOffset, lengthBytes, arena);
-    }
-
-    @Override
-    public void write(ByteBuffer source, long fileOffset) throws IOException {
-        throw PackedFile.sealed(this);
-    }
-
-    @Override
-    public void setSize(long sizeBytes) throws IOException {
-        throw PackedFile.sealed(this);
-    }
-
-    @Override
-    public void sync() throws IOException {
-        file.sync();
-    }
-
-    @Override
-    public boolean isInPlace() {
-        return file.isInPlace();
-    }
-
-    @Override
-    public void awaitEndOfErrors() {
-        file.awaitEndOfErrors();
     }
 
     @Override

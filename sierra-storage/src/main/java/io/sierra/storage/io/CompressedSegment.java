@@ -1,9 +1,7 @@
 package io.sierra.storage.io;
 
 import com.github.luben.zstd.Zstd;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.internal.ZstdDictionary;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
@@ -12,9 +10,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all readers of one compressed file share: its head and dictionary. Thread-safe.
+ * The state that all readers of one compressed segment file share: the file's header and its
+ * compression dictionary. Thread-safe.
  */
-@Internal
 public final class CompressedSegment {
     /** Reads the physical file. */
     interface Source {
@@ -22,23 +20,24 @@ public final class CompressedSegment {
         boolean read(ByteBuffer target, long offset) throws IOException;
     }
 
-    private final CompressedHead head;
+    private final CompressedFileHeader head;
     @Published private volatile @Nullable ZstdDictionary dictionary;
 
-    CompressedSegment(CompressedHead head) {
+    CompressedSegment(CompressedFileHeader head) {
         this.head = head;
     }
 
     /**
      * Loads the zstd library.
      *
-     * @throws UnreachableException if the library is missing, which must not count as corruption
+     * @throws StorageUnavailableException if the library is missing, which must not count as
+     *     corruption
      */
-    public static void requireLibrary() throws UnreachableException {
+    public static void requireLibrary() throws StorageUnavailableException {
         try {
             var _ = Zstd.isError(0);
         } catch (LinkageError e) {
-            throw new UnreachableException(
+            throw new StorageUnavailableException(
                     "segment compression needs the library com.github.luben:zstd-jni and its native code for %s on %s, which cannot be loaded: %s"
                             .formatted(
                                     System.getProperty("os.name"),
@@ -49,7 +48,7 @@ public final class CompressedSegment {
         }
     }
 
-    CompressedHead head() {
+    CompressedFileHeader head() {
         return head;
     }
 
@@ -63,7 +62,7 @@ public final class CompressedSegment {
         IOException failure = null;
         for (int copy = 0; copy < 2; copy++) {
             try {
-                long start = copy == 0 ? CompressedHead.BYTES : head.copyOffset();
+                long start = copy == 0 ? CompressedFileHeader.BYTES : head.copyOffset();
                 if (file.read(target.clear(), start + offset) && isValid.test(target)) {
                     return true;
                 }
@@ -85,12 +84,15 @@ public final class CompressedSegment {
                         file,
                         offset,
                         bytes,
-                        read -> CompressedHead.checksum(read, 0, lengthBytes) == checksum)
+                        read -> CompressedFileHeader.checksum(read, 0, lengthBytes) == checksum)
                 ? bytes.array()
                 : null;
     }
 
-    /** See {@link RecordDecoder.Decompressor#decompress}. Loads the dictionary if necessary. */
+    /**
+     * See {@link CompressedFrameDecoder.Decompressor#decompress}. Loads the dictionary if
+     * necessary.
+     */
     int decompress(Source file, byte[] block, int offset, int lengthBytes, byte[] target)
             throws IOException {
         while (true) {
@@ -106,7 +108,7 @@ public final class CompressedSegment {
             byte[] bytes =
                     readMetadata(
                             file,
-                            CompressedHead.SEGMENT_HEADER_BYTES,
+                            CompressedFileHeader.SEGMENT_HEADER_BYTES,
                             head.dictionaryBytes(),
                             head.dictionaryChecksum());
             if (bytes == null) {
@@ -117,12 +119,12 @@ public final class CompressedSegment {
     }
 
     /** Returns true if both copies of the head and of the metadata are readable and equal. */
-    public boolean hasEqualCopies(DeviceFile stored) throws UnreachableException {
-        long length = CompressedHead.blockOffset(head.dictionaryBytes(), head.tableBlocks());
+    public boolean hasEqualCopies(DeviceFile stored) throws StorageUnavailableException {
+        long length = CompressedFileHeader.blockOffset(head.dictionaryBytes(), head.tableBlocks());
         try {
-            return areEqual(stored, 0, head.copyOffset() + length, CompressedHead.BYTES)
-                    && areEqual(stored, CompressedHead.BYTES, head.copyOffset(), length);
-        } catch (UnreachableException e) {
+            return areEqual(stored, 0, head.copyOffset() + length, CompressedFileHeader.BYTES)
+                    && areEqual(stored, CompressedFileHeader.BYTES, head.copyOffset(), length);
+        } catch (StorageUnavailableException e) {
             throw e;
         } catch (IOException _) {
             return false;

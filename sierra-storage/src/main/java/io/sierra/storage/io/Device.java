@@ -1,6 +1,5 @@
 package io.sierra.storage.io;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +48,7 @@ public interface Device extends AutoCloseable {
     /**
      * Opens an existing file for reading.
      *
-     * @throws UnreachableException if the path is a link whose target is unavailable
+     * @throws StorageUnavailableException if the path is a link whose target is unavailable
      */
     DeviceFile openForReading(String path) throws IOException;
 
@@ -76,6 +75,9 @@ public interface Device extends AutoCloseable {
 
     /** Creates a directory and its parents, and syncs their directory entries. */
     void createDirectories(String directory) throws IOException;
+
+    /** Removes the access of other accounts to a directory; see {@link FileAccess#restrict}. */
+    default void restrictAccess(String directory) {}
 
     /** Atomically renames a file or directory, replacing any existing file at the target. */
     void rename(String from, String to) throws IOException;
@@ -106,10 +108,11 @@ public interface Device extends AutoCloseable {
     /**
      * Opens an existing directory outside the store. It has no lock, and need not be closed.
      *
-     * @throws UnreachableException if the directory is unavailable
+     * @throws StorageUnavailableException if the directory is unavailable
      */
     default Device outside(String directory) throws IOException {
-        throw new UnreachableException(directory + " cannot be reached from " + describe(""));
+        throw new StorageUnavailableException(
+                directory + " cannot be reached from " + describe(""));
     }
 
     /**
@@ -123,7 +126,6 @@ public interface Device extends AutoCloseable {
     }
 
     /** Returns true if an earlier result of {@link #identityOf} still identifies a directory. */
-    @Internal
     default boolean hasIdentity(String directory, String identity) throws IOException {
         return identityOf(directory).equals(identity);
     }
@@ -132,13 +134,11 @@ public interface Device extends AutoCloseable {
      * Returns a number that changes when a file is replaced or modified, but not at a restart. Does
      * not follow a link.
      */
-    @Internal
     default long versionOf(String path) throws IOException {
         throw new IOException(describe(path) + ": this device does not support file versions");
     }
 
     /** Returns the length of a file as stored, which means packed or compressed. Follows a link. */
-    @Internal
     default long storedLengthOf(String path) throws IOException {
         try (DeviceFile file = openForReading(path)) {
             return file.stored().size();

@@ -1,6 +1,5 @@
 package io.sierra.storage.io;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -30,7 +29,6 @@ public interface DeviceFile extends AutoCloseable {
      * Extends the file with zeros that have disk space, but are not written. Returns false if the
      * disk is full, or the platform does not support the operation.
      */
-    @Internal
     default boolean reserve(long fileOffset, long lengthBytes) throws IOException {
         return false;
     }
@@ -76,23 +74,21 @@ public interface DeviceFile extends AutoCloseable {
     }
 
     /** Returns the extent table for the result of {@link #mapAll}; null if not packed. */
-    default @Nullable PackedTable piecesIn(MemorySegment mapped) {
+    default @Nullable ExtentTable piecesIn(MemorySegment mapped) {
         return null;
     }
 
     /** Returns the state for reading the result of {@link #mapAll}; null if not compressed. */
-    @Internal
     default @Nullable CompressedSegment compression() {
         return null;
     }
 
     /** Returns true if an earlier read has replaced bytes that it could not decompress. */
-    @Internal
     default boolean hasReplacedBytes() {
         return false;
     }
 
-    /** Returns true if this is a {@link PackedFile}, or a view of a compressed segment. */
+    /** Returns true if this is a {@link PackedSegmentFile}, or a view of a compressed segment. */
     default boolean isPacked() {
         return false;
     }

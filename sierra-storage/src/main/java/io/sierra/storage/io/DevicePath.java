@@ -1,10 +1,8 @@
 package io.sierra.storage.io;
 
-import io.sierra.protocol.internal.Internal;
 import java.util.List;
 
 /** Validates and splits {@link Device} paths, so that none escapes the store's directory. */
-@Internal
 public final class DevicePath {
     private static final char SEPARATOR = '/';
 
@@ -39,9 +37,5 @@ public final class DevicePath {
     /** Returns the last component of a path. */
     public static String name(String path) {
         return path.substring(path.lastIndexOf(SEPARATOR) + 1);
-    }
-
-    static String join(String directory, String name) {
-        return directory.isEmpty() ? name : directory + SEPARATOR + name;
     }
 }

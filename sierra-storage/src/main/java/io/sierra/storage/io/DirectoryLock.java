@@ -5,7 +5,6 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.sierra.storage.io.internal.FileOwnership;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -145,7 +144,7 @@ final class DirectoryLock {
             throws IOException {
         Path path = directory.resolve(NAME);
         // A channel throws more specific exceptions.
-        InodeShortage.explaining(() -> FileChannel.open(path, options)).close();
+        InodeExhaustionDetector.explaining(() -> FileAccess.open(path, options)).close();
         return new RandomAccessFile(path.toFile(), mode);
     }
 

@@ -4,11 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.internal.DirectoryRemover;
-import io.sierra.storage.io.internal.FileOwnership;
-import io.sierra.storage.io.internal.ForeignFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -90,7 +86,7 @@ public final class FileDevice implements Device {
     }
 
     static FileDevice open(Path directory, BlockSize blockSize) throws IOException {
-        createWithParents(directory.toAbsolutePath().normalize());
+        createRoot(directory);
         return new FileDevice(directory.toRealPath(), blockSize);
     }
 
@@ -100,6 +96,7 @@ public final class FileDevice implements Device {
         if (lock != null)
             throw new IllegalStateException("this device already holds the lock on " + directory);
         lock = taken;
+        FileAccess.restrictContents(directory);
     }
 
     @Override
@@ -116,7 +113,8 @@ public final class FileDevice implements Device {
     @Override
     public DeviceFile create(String path) throws IOException {
         DeviceFile file =
-                InodeShortage.explaining(() -> openChannel(path, CREATE_NEW, READ, WRITE));
+                InodeExhaustionDetector.explaining(
+                        () -> openChannel(path, CREATE_NEW, READ, WRITE));
         FileOwnership.assign(resolve(path));
         return file;
     }
@@ -131,7 +129,8 @@ public final class FileDevice implements Device {
     @Override
     public DeviceFile openUncachedForReading(String path) throws IOException {
         DeviceFile cached = openForReading(path);
-        DeviceFile file = cached instanceof PackedFile ? null : openUncached(path, UNCACHED_READ);
+        DeviceFile file =
+                cached instanceof PackedSegmentFile ? null : openUncached(path, UNCACHED_READ);
         if (file == null) {
             return cached;
         }
@@ -165,7 +164,7 @@ public final class FileDevice implements Device {
 
     @Override
     public DeviceFile openForReading(String path) throws IOException {
-        return PackedFile.of(openChannel(path, READ), path);
+        return PackedSegmentFile.of(openChannel(path, READ), path);
     }
 
     private DeviceFile openChannel(String path, OpenOption... options) throws IOException {
@@ -182,8 +181,8 @@ public final class FileDevice implements Device {
             throw new NoSuchFileException(file.toString(), null, "no such file");
         } catch (FileSystemException e) {
             SymlinkChecker.requireTarget(file); // a dead network mount fails with other errors
-            throw UnreachableException.lacksDescriptors(e)
-                    ? new UnreachableException(String.valueOf(e.getMessage()))
+            throw StorageUnavailableException.lacksDescriptors(e)
+                    ? new StorageUnavailableException(String.valueOf(e.getMessage()))
                     : e;
         }
     }
@@ -210,7 +209,7 @@ public final class FileDevice implements Device {
             SymlinkChecker.requireTarget(resolveDirectory(path));
             return List.of();
         }
-        names.removeIf(ForeignFiles::isForeign);
+        names.removeIf(OsGeneratedFileFilter::isForeign);
         Collections.sort(names);
         return List.copyOf(names);
     }
@@ -221,10 +220,15 @@ public final class FileDevice implements Device {
         for (String part : DevicePath.parts(DevicePath.check(path))) {
             Path parent = current;
             current = parent.resolve(part);
-            FileOwnership.createDirectories(current);
+            FileOwnership.createPrivateDirectory(current);
             // Sync even if the directory existed, because its creator may have crashed first.
             force(parent);
         }
+    }
+
+    @Override
+    public void restrictAccess(String path) {
+        FileAccess.restrict(resolveDirectory(path));
     }
 
     @Override
@@ -276,7 +280,7 @@ public final class FileDevice implements Device {
     @Override
     public void createLink(String path, String target) throws IOException {
         FileOwnership.assign(
-                InodeShortage.explaining(
+                InodeExhaustionDetector.explaining(
                         () -> Files.createSymbolicLink(resolve(path), Path.of(target))));
     }
 
@@ -288,10 +292,11 @@ public final class FileDevice implements Device {
         try {
             isDirectory = Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
         } catch (IOException e) {
-            throw UnreachableException.of(path.toString(), e);
+            throw StorageUnavailableException.of(path.toString(), e);
         }
         if (!isDirectory) {
-            throw new UnreachableException(path + " cannot be reached: it is not a directory");
+            throw new StorageUnavailableException(
+                    path + " cannot be reached: it is not a directory");
         }
         return new FileDevice(path, blockSize);
     }
@@ -308,7 +313,6 @@ public final class FileDevice implements Device {
      * Ignores the time on a file system without birth times. Java then reports the modification
      * time, which any foreign file changes, and which most copies preserve anyway.
      */
-    @Internal
     @Override
     public boolean hasIdentity(String path, String identity) throws IOException {
         Path found = resolveDirectory(path);
@@ -329,7 +333,6 @@ public final class FileDevice implements Device {
     }
 
     /** Combines the inode, the length and the modification time. */
-    @Internal
     @Override
     public long versionOf(String path) throws IOException {
         Path file = resolve(path);
@@ -347,7 +350,6 @@ public final class FileDevice implements Device {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
-    @Internal
     @Override
     public long storedLengthOf(String path) throws IOException {
         try {
@@ -419,6 +421,17 @@ public final class FileDevice implements Device {
             // fall back to buffered I/O
         }
         return new OpenOption[] {access};
+    }
+
+    /** Durably creates a private directory, and its parents with the usual mode. */
+    public static void createRoot(Path path) throws IOException {
+        Path directory = path.toAbsolutePath().normalize();
+        Path parent = directory.getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            createWithParents(parent);
+            FileOwnership.createPrivateDirectory(directory);
+            force(parent);
+        }
     }
 
     private static void createWithParents(Path directory) throws IOException {

@@ -21,10 +21,10 @@ final class FileMapping extends RefCounted {
     @Published private volatile @Nullable MemorySegment segment;
 
     /** The extent table of a packed file; published by the later write to {@link #segment}. */
-    private @Nullable PackedTable pieces;
+    private @Nullable ExtentTable pieces;
 
     /** Published like {@link #pieces}. */
-    private @Nullable SlowPages slowPages;
+    private @Nullable PagePreloader slowPages;
 
     /** Null unless the file is compressed. Published like {@link #pieces}. */
     private @Nullable CompressedSegment compression;
@@ -61,7 +61,7 @@ final class FileMapping extends RefCounted {
             pieces = file.piecesIn(bytes);
             compression = file.compression();
         }
-        slowPages = new SlowPages(bytes);
+        slowPages = new PagePreloader(bytes);
         segment = bytes;
         TOTAL_BYTES.add(bytes.byteSize());
         return true;
@@ -73,7 +73,7 @@ final class FileMapping extends RefCounted {
     }
 
     /** Returns the extent table if the file is packed, or null. Valid after {@link #load}. */
-    @Nullable PackedTable pieces() {
+    @Nullable ExtentTable pieces() {
         return pieces;
     }
 
@@ -82,8 +82,8 @@ final class FileMapping extends RefCounted {
     }
 
     /** Returns the page loader. Valid after {@link #load}. */
-    SlowPages slowPages() {
-        SlowPages.refresh();
+    PagePreloader slowPages() {
+        PagePreloader.refresh();
         return Objects.requireNonNull(slowPages);
     }
 

@@ -1,6 +1,5 @@
 package io.sierra.storage.io;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A sliding in-memory window over a file. It reads the file instead of mapping it, because an
- * unreadable sector is hard to survive in a mapping; see {@link MappedPages}.
+ * unreadable sector is hard to survive in a mapping; see {@link MappedPageGuard}.
  */
 public final class FileWindow implements AutoCloseable {
     /** Minimum alignment of reads, and the granularity at which unreadable bytes are skipped. */
@@ -96,7 +95,6 @@ public final class FileWindow implements AutoCloseable {
     }
 
     /** Tries to load a short range and nothing else, keeping a prefix that is already loaded. */
-    @Internal
     public void loadExactly(long fileOffset, long lengthBytes) {
         int loaded = fileOffset == start ? (int) bytes.byteSize() : 0;
         if (lengthBytes <= loaded || lengthBytes > memory.byteSize() || !unreadable.isEmpty()) {
@@ -168,7 +166,7 @@ public final class FileWindow implements AutoCloseable {
         }
         try {
             return file.read(memory.asSlice(0, length).asByteBuffer(), from);
-        } catch (UnreachableException e) {
+        } catch (StorageUnavailableException e) {
             throw e; // not a bad sector
         } catch (IOException _) {
             return readBlocks(from, length);
@@ -189,7 +187,7 @@ public final class FileWindow implements AutoCloseable {
                 if (count < blockBytes) {
                     return at + count;
                 }
-            } catch (UnreachableException e) {
+            } catch (StorageUnavailableException e) {
                 throw e;
             } catch (IOException e) {
                 memory.asSlice(at, blockBytes).fill(UNREADABLE);

@@ -1,6 +1,5 @@
 package io.sierra.storage.io;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -55,7 +54,7 @@ public final class MappingCache implements AutoCloseable {
         this.device = device;
         this.maxMappings = maxMappings;
         // Initializes the class now: if that met a full heap, the class would stay unusable.
-        SlowPages.refresh();
+        PagePreloader.refresh();
     }
 
     /**
@@ -114,7 +113,6 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /** Invalidates all files below a directory. */
-    @Internal
     public void invalidateAll(String directory) {
         mappings.keySet().stream()
                 .filter(path -> path.startsWith(directory + "/"))
@@ -245,20 +243,23 @@ public final class MappingCache implements AutoCloseable {
             return segment;
         }
 
-        /** Returns the extent table if the file is {@linkplain PackedFile packed}, or null. */
-        public @Nullable PackedTable pieces() {
+        /**
+         * Returns the extent table if the file is {@linkplain PackedSegmentFile packed}, or null.
+         */
+        public @Nullable ExtentTable pieces() {
             return mapping.pieces();
         }
 
         /** Returns a new reader that fetches through {@code pages}; null if not compressed. */
-        @Internal
-        public @Nullable CompressedReader compressedReader(SlowPages pages) {
+        public @Nullable CompressedSegmentReader compressedReader(PagePreloader pages) {
             CompressedSegment compression = mapping.compression();
-            return compression == null ? null : CompressedReader.of(compression, segment, pages);
+            return compression == null
+                    ? null
+                    : CompressedSegmentReader.of(compression, segment, pages);
         }
 
         /** Returns the loader through which pages must be fetched before use. */
-        public SlowPages slowPages() {
+        public PagePreloader slowPages() {
             return mapping.slowPages();
         }
 
@@ -295,12 +296,4 @@ public final class MappingCache implements AutoCloseable {
      */
     public record Counters(
             long hits, long misses, long mappings, long mappedBytes, long evictions) {}
-
-    /**
-     * @deprecated Keep the value that was passed to the constructor.
-     */
-    @Deprecated
-    public int maxMappings() {
-        return maxMappings;
-    }
 }

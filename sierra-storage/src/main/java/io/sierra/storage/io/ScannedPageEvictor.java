@@ -16,7 +16,8 @@ final class ScannedPageEvictor {
     private static final long WINDOW_BYTES = Math.clamp(MEMORY_BYTES / 16, 16 << 20, 2L << 30);
 
     private static final Queue<ScannedPages> RECENT =
-            new LinkedBlockingQueue<>((int) (WINDOW_BYTES >> PageCache.PAGE_SHIFT) / Integer.SIZE);
+            new LinkedBlockingQueue<>(
+                    (int) (WINDOW_BYTES >> PageCacheSystemCalls.PAGE_SHIFT) / Integer.SIZE);
 
     private record ScannedPages(MemorySegment chunk, int pages) {}
 
@@ -42,7 +43,7 @@ final class ScannedPageEvictor {
             ScannedPages oldest = RECENT.poll();
             // A concurrent unmapping is harmless, because eviction never changes any contents.
             if (oldest != null && oldest.chunk.scope().isAlive()) {
-                PageCache.evict(oldest.chunk, oldest.pages);
+                PageCacheSystemCalls.evict(oldest.chunk, oldest.pages);
             }
         }
     }

@@ -10,7 +10,7 @@ final class SymlinkChecker {
     private SymlinkChecker() {}
 
     /**
-     * Call after a failed access: throws {@link UnreachableException} if a link on the path
+     * Call after a failed access: throws {@link StorageUnavailableException} if a link on the path
      * dangles.
      */
     static void requireTarget(Path file) throws IOException {
@@ -20,7 +20,7 @@ final class SymlinkChecker {
                 return;
             } catch (IOException e) {
                 if (Files.isSymbolicLink(path)) {
-                    throw UnreachableException.ofLink(
+                    throw StorageUnavailableException.ofLink(
                             path.toString(), Files.readSymbolicLink(path).toString(), e);
                 }
             }

@@ -1,13 +1,13 @@
 package io.sierra.storage.log;
 
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.segment.Bookmark;
-import io.sierra.storage.segment.Checkpoint.Position;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.RecoveryBookmark;
 import io.sierra.storage.segment.ReplicaState;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * the walk finds                                so the partition
  * an entry or checkpoint that fits the log      has lost nothing since the previous one
- * one that does not fit (a {@link Gap})                 has a loss
+ * one that does not fit (a {@link PartitionLogGap})                 has a loss
  * a corrupt entry with a readable header        has a loss
  * other corruption                              is in doubt until its next entry fits
  * </pre>
@@ -52,16 +52,16 @@ public final class LogWalk {
         default void onEntry(FrameReader entry) {}
 
         /** Called when an entry is known to be committed. */
-        default void onConfirmed(int partitionId, UnconfirmedEntry entry) {}
+        default void onConfirmed(int partitionId, UncommittedEntry entry) {}
 
-        default void onDamage(DamagedRange damage) {}
+        default void onDamage(CorruptRange damage) {}
 
-        default void onGap(Gap gap) {}
+        default void onGap(PartitionLogGap gap) {}
     }
 
     private final class LogState {
-        final LogFollower<UnconfirmedEntry> entries;
-        final Consumer<UnconfirmedEntry> confirmed;
+        final PartitionLogTracker<UncommittedEntry> entries;
+        final Consumer<UncommittedEntry> confirmed;
 
         /** True if the log comes from {@link #followInto}. */
         final boolean belongsToCaller;
@@ -74,7 +74,7 @@ public final class LogWalk {
 
         @Nullable String loss;
 
-        LogState(LogFollower<UnconfirmedEntry> entries, boolean belongsToCaller) {
+        LogState(PartitionLogTracker<UncommittedEntry> entries, boolean belongsToCaller) {
             this.entries = entries;
             this.belongsToCaller = belongsToCaller;
             this.confirmed = entry -> listener.onConfirmed(entries.partitionId(), entry);
@@ -87,7 +87,7 @@ public final class LogWalk {
 
     private final Listener listener;
     private final Map<Integer, LogState> logs = new HashMap<>();
-    private final List<DamagedRange> damages = new ArrayList<>();
+    private final List<CorruptRange> damages = new ArrayList<>();
 
     private boolean hasSeenFrame;
 
@@ -101,7 +101,7 @@ public final class LogWalk {
      * Adds a partition, whose entries are replayed into the caller's empty log. That log also
      * learns the commits that only a replicas frame records.
      */
-    public void followInto(LogFollower<UnconfirmedEntry> entries) {
+    public void followInto(PartitionLogTracker<UncommittedEntry> entries) {
         logs.put(entries.partitionId(), new LogState(entries, /* belongsToCaller= */ true));
     }
 
@@ -117,11 +117,11 @@ public final class LogWalk {
     private void add(int partitionId) {
         logs.computeIfAbsent(
                 partitionId,
-                id -> new LogState(new LogFollower<>(id), /* belongsToCaller= */ false));
+                id -> new LogState(new PartitionLogTracker<>(id), /* belongsToCaller= */ false));
     }
 
     /** Restores the logs from a bookmark, and positions {@code frames} at the bookmark. */
-    public void beginAt(Bookmark bookmark, FrameWalk frames) throws IOException {
+    public void beginAt(RecoveryBookmark bookmark, FrameWalk frames) throws IOException {
         bookmark.positions().forEach(this::adopt);
         for (long offset : bookmark.unconfirmed()) {
             step(frames.from(offset));
@@ -141,7 +141,7 @@ public final class LogWalk {
         if (!frames.next()) {
             return false;
         }
-        DamagedRange damage = frames.damage();
+        CorruptRange damage = frames.damage();
         if (damage == null) {
             follow(frames.frame());
         } else {
@@ -163,9 +163,9 @@ public final class LogWalk {
     }
 
     /** Records the next corrupt range, which may also be a bad segment header or a missing file. */
-    public void noteDamage(DamagedRange damage) {
+    public void noteDamage(CorruptRange damage) {
         damages.add(damage);
-        DamagedRange.Header entry = damage.entry();
+        CorruptRange.Header entry = damage.entry();
         if (entry != null) {
             noteLoss(entry.partitionId(), damage.problem());
         }
@@ -241,10 +241,10 @@ public final class LogWalk {
                 return;
             }
         }
-        UnconfirmedEntry entry =
+        UncommittedEntry entry =
                 listener.needsEvents()
-                        ? UnconfirmedEntry.of(frame)
-                        : UnconfirmedEntry.withoutEvents(frame);
+                        ? UncommittedEntry.of(frame)
+                        : UncommittedEntry.withoutEvents(frame);
         if (misfit == null) {
             log.entries.take(entry, frame.digest());
             listener.onEntry(frame);
@@ -276,11 +276,11 @@ public final class LogWalk {
         int id = next.partitionId();
         noteLoss(id, "%s at offset %d: %s".formatted(frame.file(), frame.fileOffset(), misfit));
         long location = FrameLocation.pack(frame.segment().segmentNumber(), frame.fileOffset());
-        listener.onGap(new Gap(positionOf(id), next, location, misfit, doubtsOf(id)));
+        listener.onGap(new PartitionLogGap(positionOf(id), next, location, misfit, doubtsOf(id)));
     }
 
     /**
-     * Ends a segment and commits its entries, see {@link LogFollower#endAt}.
+     * Ends a segment and commits its entries, see {@link PartitionLogTracker#endAt}.
      *
      * @param end null to commit all entries
      */
@@ -295,7 +295,7 @@ public final class LogWalk {
     }
 
     /** Returns the corrupt ranges that may hide entries after the partition's last entry. */
-    public List<DamagedRange> doubtsOf(int partitionId) {
+    public List<CorruptRange> doubtsOf(int partitionId) {
         return damages.subList(logOf(partitionId).passedDamages, damages.size()).stream()
                 .filter(damage -> damage.mayHold(partitionId))
                 .toList();

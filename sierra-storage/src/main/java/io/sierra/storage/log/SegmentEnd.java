@@ -1,13 +1,13 @@
 package io.sierra.storage.log;
 
 import io.sierra.storage.io.Device;
-import io.sierra.storage.segment.Bookmark;
-import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.RecoveryBookmark;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.HashMap;
@@ -43,13 +43,13 @@ public final class SegmentEnd {
         }
         SegmentEnd end = new SegmentEnd(dataEndOf(device, segment, storeId));
         for (; !end.isComplete && device.exists(next.dataFile()); next = next.next()) {
-            end.read(new FrameSearch(next, device.openForReading(next.dataFile())));
+            end.read(new ValidFrameFinder(next, device.openForReading(next.dataFile())));
         }
         return end;
     }
 
     /** Returns the end of the segment part that the bookmark closes. */
-    public static SegmentEnd at(Bookmark bookmark) {
+    public static SegmentEnd at(RecoveryBookmark bookmark) {
         SegmentEnd end = new SegmentEnd(bookmark.fileOffset());
         end.complete(bookmark.positions());
         return end;
@@ -65,7 +65,7 @@ public final class SegmentEnd {
         }
     }
 
-    private void read(FrameSearch later) throws IOException {
+    private void read(ValidFrameFinder later) throws IOException {
         try (FrameWalk frames = FrameWalk.upTo(later, FrameWalk.UNKNOWN_END)) {
             List<Position> checkpoint = later.checkpoint();
             if (checkpoint != null) {

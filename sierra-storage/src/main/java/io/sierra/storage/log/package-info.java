@@ -1,7 +1,8 @@
 /**
- * Derives partition logs from the frames of a bucket: which entries belong to a log, and which are
- * committed. Start with {@link io.sierra.storage.log.LogFollower}, which has the rules for one log;
- * {@link io.sierra.storage.log.LogWalk} applies them to a bucket's files.
+ * Reconstructs each partition's log from a bucket's segment files, in which the entries of several
+ * partitions are interleaved: which entries belong to a log, which are committed, and which are
+ * missing. Start with {@link PartitionLogTracker}, which has the rules for one log. {@link LogWalk}
+ * applies them to a whole bucket, for recovery, checks and backups.
  */
 @NullMarked
 package io.sierra.storage.log;

@@ -3,28 +3,24 @@ package io.sierra.storage.read;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.index.Prefetch;
+import io.sierra.storage.index.IndexPrefetchBatch;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.MappingCache;
-import io.sierra.storage.read.internal.CacheFill;
-import io.sierra.storage.read.internal.ReadCache;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.read.internal.TombstoneIndex;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
-import io.sierra.storage.segment.LostRange;
+import io.sierra.storage.segment.LostEventRange;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.storage.selection.internal.IndexQuery;
-import io.sierra.storage.selection.internal.SelectionIndex;
+import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.selection.SelectionIndex;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,15 +36,15 @@ public final class BucketReader {
 
     private final DataFileCache files;
     private final BucketIndex index;
-    private final Erasures erasures;
+    private final TombstoneSet erasures;
     private final IntFunction<@Nullable String> offlineReason;
     private final LongConsumer onCorruptFrame;
-    private final SegmentTimes times = new SegmentTimes();
-    private final StreamTimes streamTimes = new StreamTimes();
+    private final SegmentTimeRanges times = new SegmentTimeRanges();
+    private final StreamTimeRangeCache streamTimes = new StreamTimeRangeCache();
     private final ReadCache cache;
     private final TombstoneRangeCache tombstoneRanges;
     @Published private volatile StreamLister lister = StreamLister.NONE;
-    @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
+    @Published private volatile ArchivedFrameAvailability archived = ArchivedFrameAvailability.NONE;
 
     /**
      * Creates a reader.
@@ -62,7 +58,7 @@ public final class BucketReader {
             MappingCache mappings,
             IntFunction<SegmentId> segments,
             BucketIndex index,
-            Erasures erasures,
+            TombstoneSet erasures,
             IntFunction<@Nullable String> offlineReason,
             LongConsumer onCorruptFrame) {
         this.files = new DataFileCache(device, mappings, segments);
@@ -75,12 +71,11 @@ public final class BucketReader {
     }
 
     /** Returns the event time range of each sealed segment. */
-    public SegmentTimes times() {
+    public SegmentTimeRanges times() {
         return times;
     }
 
     /** Returns the cache of this bucket's recently read streams. */
-    @Internal
     public ReadCache cache() {
         return cache;
     }
@@ -91,7 +86,7 @@ public final class BucketReader {
     }
 
     /** Returns the tombstones that reads apply. */
-    public Erasures erasures() {
+    public TombstoneSet erasures() {
         return erasures;
     }
 
@@ -131,18 +126,16 @@ public final class BucketReader {
     /**
      * Reports a {@link FrameLocation} that could not be read without a cursor, and may be corrupt.
      */
-    @Internal
     public void reportUnreadable(long location) {
         onCorruptFrame.accept(location);
     }
 
     /** Tells this reader which frames are in cold storage. */
-    public void avoid(ArchivedFrames frames) {
+    public void avoid(ArchivedFrameAvailability frames) {
         archived = frames;
     }
 
     /** Returns true if a segment is in cold storage. */
-    @Internal
     public boolean isArchived(int segment) {
         return archived.areIn(segment);
     }
@@ -165,9 +158,9 @@ public final class BucketReader {
     }
 
     /** Loads index data and frames concurrently. Leaves errors to the actual reads. */
-    public void prefetch(Prefetch wanted) {
+    public void prefetch(IndexPrefetchBatch wanted) {
         try {
-            MappedPages.read(() -> {
+            MappedPageGuard.read(() -> {
                 fetch(wanted);
                 return null;
             });
@@ -180,7 +173,7 @@ public final class BucketReader {
         }
     }
 
-    private void fetch(Prefetch wanted) throws IOException {
+    private void fetch(IndexPrefetchBatch wanted) throws IOException {
         try (FramePrefetcher frames = new FramePrefetcher(files, wanted.places())) {
             index.prefetch(wanted);
             for (int n = 0; n < wanted.count(); n++) {
@@ -205,7 +198,7 @@ public final class BucketReader {
     }
 
     /** Finds an event by id, checking the location in a prefetch hint first. */
-    public boolean find(EventId id, ReadHint hint, Wanted wanted, FrameCursor cursor)
+    public boolean find(EventId id, PrefetchedLookup hint, Wanted wanted, FrameCursor cursor)
             throws IOException {
         return (hint.leadsToFrame() && isEvent(cursor, hint.location(), id, wanted))
                 || find(id, wanted, cursor);
@@ -238,7 +231,8 @@ public final class BucketReader {
      * Returns a stream's last indexed version, or -1, and stores its details in {@code found}. The
      * event itself may be lost. A prefetch hint for this stream saves the lookup.
      */
-    public long lastVersion(StreamKey stream, ReadHint hint, FoundEvent found) throws IOException {
+    public long lastVersion(StreamKey stream, PrefetchedLookup hint, FoundEvent found)
+            throws IOException {
         if (!hint.known()) {
             return lastVersionUpTo(stream, Long.MAX_VALUE, found);
         }
@@ -262,7 +256,8 @@ public final class BucketReader {
             if (frame == null || frame.kind() == FrameKind.GONE) {
                 return -1;
             }
-            if (moveToVersion(cursor, streamId, last)) {
+            if (frame.kind() != FrameKind.LOST) {
+                cursor.moveToIndexedVersion(streamId, last, /* isBackwards= */ false);
                 break;
             }
             last = lastVersionUpTo(stream, firstLost(frame, stream, last) - 1, found);
@@ -330,7 +325,7 @@ public final class BucketReader {
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
             // A lookup of the first event would fail to fill the cache, and delay the next attempt.
-            CacheFill fill =
+            ReadCacheLoader fill =
                     count == 1
                             ? null
                             : cache.fillForScan(
@@ -346,15 +341,14 @@ public final class BucketReader {
                             bounded,
                             count);
             if (fill == null) {
-                return ScanLoop.visit(scanner, count, visitor);
+                return ScanPageReader.visit(scanner, count, visitor);
             }
-            long next = ScanLoop.visit(scanner, count, fill.copying(cursor, visitor));
+            long next = ScanPageReader.visit(scanner, count, fill.copying(cursor, visitor));
             fill.endScan(lastIndexedVersion(stream.key()));
             return next;
         }
     }
 
-    @Internal
     public long lastIndexedVersion(StreamKey stream) throws IOException {
         return index.lastStreamVersion(stream.high(), stream.low());
     }
@@ -366,7 +360,7 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             PartitionScanner scanner =
                     scannerOf(cursor, partitionId, range.upTo(watermark - 1), count);
-            return ScanLoop.visit(indexed(scanner, count, visitor), count, visitor);
+            return ScanPageReader.visit(indexed(scanner, count, visitor), count, visitor);
         }
     }
 
@@ -378,14 +372,15 @@ public final class BucketReader {
     /** Makes a scan use the selection index, if the scan or its visitor selects events. */
     EventScanner indexed(PartitionScanner scanner, long count, EventVisitor visitor) {
         List<byte[]> names = scanner.range.selection().names();
-        IndexQuery query = SelectiveVisitor.queryOf(visitor).withNames(names);
+        IndexQuery query = FilteringEventVisitor.queryOf(visitor).withNames(names);
         SelectionIndex selections = query.isAll() ? null : scanner.selections();
         if (selections == null) {
             return scanner;
         }
-        IndexedScanner.Context context =
-                new IndexedScanner.Context(selections, tombstoneRanges, archived, this::prefetch);
-        return new IndexedScanner(scanner, context, query, count, visitor);
+        SelectionIndexScanner.Context context =
+                new SelectionIndexScanner.Context(
+                        selections, tombstoneRanges, archived, this::prefetch);
+        return new SelectionIndexScanner(scanner, context, query, count, visitor);
     }
 
     ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
@@ -398,11 +393,11 @@ public final class BucketReader {
     ExpiredRange findLoss(int partitionId, long first, long end) throws IOException {
         try (FrameCursor cursor = cursor()) {
             ScanRange range = ScanRange.ascending(first, end - 1);
-            return LossSearch.run(scannerOf(cursor, partitionId, range, end - first));
+            return LostEventSearch.run(scannerOf(cursor, partitionId, range, end - first));
         }
     }
 
-    @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+    @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         FoundEvent found = new FoundEvent();
         if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
             return null;
@@ -410,7 +405,7 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor()) {
             FrameReader frame = cursor.moveToUnlessGone(found.location());
             return frame != null && frame.kind() == FrameKind.LOST && sequence < frame.endSequence()
-                    ? new LostRange(
+                    ? new LostEventRange(
                             frame.firstSequence(), frame.endSequence(), frame.lostVersions())
                     : null;
         }
@@ -418,55 +413,5 @@ public final class BucketReader {
 
     private BooleanSupplier isOffline(int partitionId) {
         return () -> offlineReason.apply(partitionId) != null;
-    }
-
-    /** Moves to an event within a frame; returns false if the event is permanently lost. */
-    private boolean moveToVersion(FrameCursor cursor, StreamId streamId, long streamVersion)
-            throws IOException {
-        FrameReader frame = cursor.frame();
-        if (frame.kind() == FrameKind.LOST) {
-            return false;
-        }
-        if (cursor.moveToVersion(streamId, streamVersion, /* isBackwards= */ false)) {
-            return true;
-        }
-        throw new IOException(
-                "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
-                        .formatted(
-                                files.of(frame.segment().segmentNumber()).description(),
-                                frame.fileOffset(),
-                                streamVersion,
-                                streamId));
-    }
-
-    /**
-     * @deprecated Use the constructor with {@link Erasures}. This reader returns erased events
-     *     until their segment has been compacted.
-     */
-    @Deprecated
-    public BucketReader(
-            Device device,
-            MappingCache mappings,
-            IntFunction<SegmentId> segments,
-            BucketIndex index,
-            IntFunction<@Nullable String> offlineReason,
-            LongConsumer onCorruptFrame) {
-        this(device, mappings, segments, index, Erasures.NONE, offlineReason, onCorruptFrame);
-    }
-
-    /**
-     * @deprecated Use {@link #scanPartition(int, ScanRange, long, long, EventVisitor)}.
-     */
-    @Deprecated
-    public boolean scanPartition(
-            int partitionId,
-            long firstSequence,
-            long lastSequence,
-            long count,
-            long watermark,
-            EventVisitor visitor)
-            throws IOException {
-        ScanRange range = new ScanRange(firstSequence, lastSequence, /* isBackwards= */ false);
-        return scanPartition(partitionId, range, count, watermark, visitor) != ScanRange.NO_MORE;
     }
 }

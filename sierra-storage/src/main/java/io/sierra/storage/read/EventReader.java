@@ -1,19 +1,14 @@
 package io.sierra.storage.read;
 
-import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
-
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.segment.LostRange;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.segment.LostEventRange;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +21,6 @@ import org.jspecify.annotations.Nullable;
  * Events at or above it stay invisible, so a read never sees an append that was pipelined after it.
  * Trims at or above the watermark are ignored too, unless compaction has already applied them, so a
  * read sees one position of the log.
- *
- * <p>An implementation must override the {@link ScanRange} overloads of {@code scanStream} and
- * {@code scanPartition}. One that overrides only the other overloads, as in release 0.1.0, supports
- * only ascending ranges without a selection.
  */
 public interface EventReader {
 
@@ -50,7 +41,7 @@ public interface EventReader {
 
     /**
      * Returns a local-only view of this reader. A read that would need another node throws {@link
-     * ElsewhereException}: before it calls its visitor, unless the read meets corruption.
+     * WouldBlockException}: before it calls its visitor, unless the read meets corruption.
      */
     default EventReader nearby() {
         return this;
@@ -66,7 +57,7 @@ public interface EventReader {
 
     /**
      * Returns a reader that answers reads of one stream from memory, or null if the stream is not
-     * cached. Never blocks, and neither does the result, which throws {@link ElsewhereException}
+     * cached. Never blocks, and neither does the result, which throws {@link WouldBlockException}
      * for a read that it cannot answer. After repeated misses, an ordinary read caches the stream.
      *
      * @param watermark the read's watermark, which must have been obtained before this call
@@ -82,7 +73,6 @@ public interface EventReader {
     }
 
     /** Returns a view for one thread and one reply, in which {@link #prefetch} takes effect. */
-    @Internal
     default EventReader batching() {
         return this;
     }
@@ -95,19 +85,17 @@ public interface EventReader {
      *     of each scan
      * @param query the events that the scans must not skip
      */
-    @Internal
     default void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query)
             throws IOException {}
 
     /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
-    @Internal
     default boolean isPrefetched(int partitionId, long sequence) {
         return false;
     }
 
     /** Returns a prefetcher for upcoming reads, for use by one thread. */
-    default ReadAhead readAhead() {
-        return ReadAhead.NOTHING;
+    default BatchReadPrefetcher readAhead() {
+        return BatchReadPrefetcher.NOTHING;
     }
 
     /**
@@ -121,7 +109,8 @@ public interface EventReader {
     boolean get(EventId id, EventVisitor visitor) throws IOException;
 
     /** Like {@link #get(EventId, EventVisitor)}, using a prefetch hint for this id. */
-    default boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
+    default boolean get(EventId id, PrefetchedLookup hint, EventVisitor visitor)
+            throws IOException {
         return get(id, visitor);
     }
 
@@ -140,33 +129,24 @@ public interface EventReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        ScanRange range = new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false);
+        ScanRange range = ScanRange.ascending(firstVersion, lastVersion);
         return scanStream(streamId, partitionKey, range, count, watermark, visitor)
                 != ScanRange.NO_MORE;
     }
 
-    /** Returns the first version of the current stream generation: 0 if never deleted. */
-    default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
-        throw new IOException(
-                getClass().getName()
-                        + " does not support stream generations: use the reader of a store or"
-                        + " node");
-    }
-
-    /** Returns the first version of the stream generation that is current at a watermark. */
-    default long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
-        return lifeStart(streamId, partitionKey);
-    }
+    /**
+     * Returns the first version of the stream generation that is current at a watermark: 0 if the
+     * stream was never deleted.
+     */
+    long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException;
 
     /**
      * Returns the latest timestamp among a stream's trimmed events, and the number of its newest
      * tombstone, as of a watermark. The stream's next tombstone builds on these values.
      */
-    default TrimTombstoneMetadata trimHistory(
-            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
-        return TrimTombstoneMetadata.NONE;
-    }
+    TrimTombstoneMetadata trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException;
 
     /** Returns the last version assigned in a stream, even if it has expired; -1 if none. */
     long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
@@ -177,7 +157,7 @@ public interface EventReader {
      * watermark must have been obtained before the hint.
      */
     default long streamVersion(
-            StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
+            StreamId streamId, PartitionKey partitionKey, long watermark, PrefetchedLookup hint)
             throws IOException {
         return streamVersion(streamId, partitionKey, watermark);
     }
@@ -185,44 +165,20 @@ public interface EventReader {
     /** Returns the version of a stream's oldest remaining event, or -1 if it has none. */
     default long firstVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        long[] version = {-1};
-        EventVisitor first =
-                event -> {
-                    version[0] = event.streamVersion();
-                    return false;
-                };
-        var _ =
-                scanStream(
-                        streamId,
-                        partitionKey,
-                        0,
-                        Long.MAX_VALUE,
-                        /* count= */ 1,
-                        watermark,
-                        first);
-        return version[0];
+        ScanRange all = ScanRange.ascending(0, Long.MAX_VALUE);
+        return FirstEventReader.inStream(
+                        this, streamId, partitionKey, all, watermark, EventView::streamVersion)
+                .orElse(-1L);
     }
 
     /**
-     * Returns true if a stream with this id has an event under any partition key. The default
-     * implementation scans the log.
+     * Returns true if a stream with this id has an event under any partition key.
      *
      * @param watermarks indexed by partition id
      * @throws PartitionFailedException if none was found and a partition is offline
      * @throws PartitionLoadingException if none was found and a bucket is loading
      */
-    default boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
-        boolean[] found = {false};
-        EventVisitor search =
-                event -> {
-                    found[0] = Arrays.equals(streamIdBytesOf(event), streamId.utf8());
-                    return !found[0];
-                };
-        for (int id = 0; id < watermarks.length && !found[0]; id++) {
-            scanPartition(id, 0, Long.MAX_VALUE, Long.MAX_VALUE, watermarks[id], search);
-        }
-        return found[0];
-    }
+    boolean hasStream(StreamId streamId, long[] watermarks) throws IOException;
 
     /**
      * Describes the expired and lost events in a range of sequences, for copying a partition.
@@ -231,25 +187,20 @@ public interface EventReader {
      */
     default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        throw new IOException(
-                getClass().getName()
-                        + " does not implement expiredRange(), so it cannot report expired events:"
-                        + " use the reader of a store or node");
+        throw new IOException("only the reader of a store or node can report expired events");
     }
 
     /**
      * Like {@link #expiredRange}, for a caller that needs no last versions. The search can
      * therefore jump over compacted events.
      */
-    @Internal
     default ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
             throws IOException {
         return expiredRange(partitionId, firstSequence, endSequence);
     }
 
     /** Returns the accepted loss that includes a committed sequence, or null if none is known. */
-    @Internal
-    default @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+    default @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         return null;
     }
 
@@ -258,13 +209,10 @@ public interface EventReader {
      *
      * @param count page size, at least 1; a page may be shorter, and never splits equal names
      * @param watermarks indexed by partition id; 0 excludes a partition
-     * @throws ListIncompleteException if the stream catalogue is still being built
+     * @throws StreamListNotReadyException if the stream catalogue is still being built
      */
-    default StreamPage listStreams(StreamRange range, int count, long[] watermarks)
-            throws IOException {
-        throw new IOException(
-                getClass().getName() + " cannot list streams: use the reader of a store or node");
-    }
+    StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
+            throws IOException;
 
     /**
      * Counts events. Totals for all streams are precomputed; a grouped count with a prefix has to
@@ -272,8 +220,8 @@ public interface EventReader {
      *
      * @param prefix UTF-8 prefix of the stream names; empty for all streams
      * @param watermarks indexed by partition id; 0 excludes a partition
-     * @throws ListIncompleteException if the stream catalogue is still being built
-     * @throws CountRefusedException if there are too many events to read, or too many groups
+     * @throws StreamListNotReadyException if the stream catalogue is still being built
+     * @throws CountTooExpensiveException if there are too many events to read, or too many groups
      */
     default EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
@@ -293,7 +241,7 @@ public interface EventReader {
             long watermark,
             EventVisitor visitor)
             throws IOException {
-        ScanRange range = new ScanRange(firstSequence, lastSequence, /* isBackwards= */ false);
+        ScanRange range = ScanRange.ascending(firstSequence, lastSequence);
         return scanPartition(partitionId, range, count, watermark, visitor) != ScanRange.NO_MORE;
     }
 
@@ -303,34 +251,21 @@ public interface EventReader {
      * @param watermark watermark of the stream's partition
      * @return the version at which to resume, or {@link ScanRange#NO_MORE}
      */
-    default long scanStream(
+    long scanStream(
             StreamId streamId,
             PartitionKey partitionKey,
             ScanRange range,
             long count,
             long watermark,
             EventVisitor visitor)
-            throws IOException {
-        AscendingScanAdapter scan =
-                new AscendingScanAdapter(range, EventView::streamVersion, visitor);
-        return scanStream(
-                        streamId, partitionKey, range.first(), range.last(), count, watermark, scan)
-                ? scan.next()
-                : ScanRange.NO_MORE;
-    }
+            throws IOException;
 
     /**
      * Visits up to {@code count} events of a partition, in the direction of a sequence range.
      *
      * @return the sequence at which to resume, or {@link ScanRange#NO_MORE}
      */
-    default long scanPartition(
+    long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
-            throws IOException {
-        AscendingScanAdapter scan =
-                new AscendingScanAdapter(range, EventView::partitionSequence, visitor);
-        return scanPartition(partitionId, range.first(), range.last(), count, watermark, scan)
-                ? scan.next()
-                : ScanRange.NO_MORE;
-    }
+            throws IOException;
 }

@@ -2,7 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.io.SlowPages;
+import io.sierra.storage.io.PagePreloader;
 import java.io.IOException;
 
 /**
@@ -16,8 +16,8 @@ abstract class EventScanner {
     private static final int MAX_BATCH = 128;
 
     final FrameCursor cursor;
-    final SegmentTimes times;
-    private final SelectionMatcher selector;
+    final SegmentTimeRanges times;
+    private final EventSelectionMatcher selector;
     final ScanRange range;
     private final int step;
     private final boolean looksAhead;
@@ -49,13 +49,13 @@ abstract class EventScanner {
      */
     EventScanner(
             FrameCursor cursor,
-            SegmentTimes times,
+            SegmentTimeRanges times,
             ScanRange range,
             long count,
             boolean endsEarly) {
         this.cursor = cursor;
         this.times = times;
-        this.selector = SelectionMatcher.of(range.selection());
+        this.selector = EventSelectionMatcher.of(range.selection());
         this.range = range;
         this.step = range.isBackwards() ? -1 : 1;
         this.number = range.isBackwards() ? range.last() : range.first();
@@ -104,7 +104,7 @@ abstract class EventScanner {
         return isStopped;
     }
 
-    final SelectionMatcher selector() {
+    final EventSelectionMatcher selector() {
         return selector;
     }
 
@@ -149,7 +149,7 @@ abstract class EventScanner {
 
     /** Overlaps the disk reads or CPU cache misses of the batch's frames from {@code next} on. */
     private void prefetch(int next) throws IOException {
-        if (next >= requestedEnd && SlowPages.hasRecentMisses()) {
+        if (next >= requestedEnd && PagePreloader.hasRecentMisses()) {
             int limit = Math.min(next + FramePrefetcher.MAX_SEGMENTS, batchSize);
             requestedEnd = next + 1;
             while (requestedEnd < limit
@@ -179,7 +179,8 @@ abstract class EventScanner {
     }
 
     /**
-     * Returns the scan budget that the current event consumes; see {@link SelectionMatcher#costOf}.
+     * Returns the scan budget that the current event consumes; see {@link
+     * EventSelectionMatcher#costOf}.
      */
     final int cost() {
         return selector.costOf(cursor);

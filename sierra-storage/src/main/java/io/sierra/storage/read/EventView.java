@@ -39,7 +39,7 @@ public interface EventView {
 
     /**
      * Returns true if the event is erased. Its metadata and payload are then empty, and its name is
-     * {@link io.sierra.storage.erase.Erasure#ERASED_NAME}.
+     * {@link io.sierra.storage.erase.Tombstone#ERASED_NAME}.
      */
     default boolean isErased() {
         return false;
@@ -47,9 +47,7 @@ public interface EventView {
 
     /** Returns the event's original name, even if the event {@link #isErased}. */
     default byte[] storedName() {
-        byte[] name = new byte[nameLengthBytes()];
-        copyName(name, 0);
-        return name;
+        return EventFieldCopier.nameOf(this);
     }
 
     int metadataLengthBytes();
@@ -86,15 +84,11 @@ public interface EventView {
 
     /** Returns the metadata in a form that outlives this view. The caller must close it. */
     default StoredBytes keepMetadata() {
-        byte[] copy = new byte[metadataLengthBytes()];
-        copyMetadata(copy, 0);
-        return StoredBytes.of(copy);
+        return StoredBytes.of(EventFieldCopier.metadataOf(this));
     }
 
     /** Returns the payload in a form that outlives this view. The caller must close it. */
     default StoredBytes keepPayload() {
-        byte[] copy = new byte[payloadLengthBytes()];
-        copyPayload(copy, 0);
-        return StoredBytes.of(copy);
+        return StoredBytes.of(EventFieldCopier.payloadOf(this));
     }
 }

@@ -2,7 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.read.internal.SkipBudget;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * The lost and expired events in a range of a partition, which a scan does not return but a copy of
- * the partition has to preserve.
+ * Describes the events that are missing from a range of a partition because they have expired or
+ * were lost to corruption. A scan does not return them, but a copy of the partition, such as a
+ * backup, has to record their absence.
  *
  * @param endSequence exclusive end of the examined part, which may be less than was requested
  * @param lostSequence the first sequence that is lost and not expired, or {@link #NONE}
@@ -28,7 +29,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
     public static final long NONE = -1;
 
     /** Maximum number of index lookups in one read. */
-    private static final int MAX_LOOKUPS = SkipBudget.SLICE_STEPS;
+    private static final int MAX_LOOKUPS = ScanSkipBudget.SLICE_STEPS;
 
     /** A read stops at this many last versions, so that the result fits into one message. */
     private static final int MAX_VERSIONS = 2_000;
@@ -71,9 +72,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
             } else if (frame == null
                     || next < frame.firstSequence()
                     || frame.endSequence() <= next) {
-                throw new IOException(
-                        "partition %d: the index has no sequence %d, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
-                                .formatted(partitionId, next));
+                throw PartitionScanner.missingFromIndex(partitionId, next);
             } else {
                 if (frame.kind() == FrameKind.LOST) {
                     lost = lost == NONE ? next : lost;

@@ -2,18 +2,17 @@ package io.sierra.storage.read;
 
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.index.TouchList;
-import io.sierra.storage.io.CompressedReader;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.MemoryPrefetchList;
+import io.sierra.storage.io.CompressedFrameDecoder;
+import io.sierra.storage.io.CompressedSegmentReader;
+import io.sierra.storage.io.ExtentTable;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.MappingCache;
-import io.sierra.storage.io.PackedTable;
-import io.sierra.storage.io.SlowPages;
-import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.io.internal.RecordDecoder;
+import io.sierra.storage.io.PagePreloader;
+import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.read.DataFileCache.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameDirectory;
@@ -41,12 +40,13 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** Bytes prefetched of each frame: its header and a short event. */
     static final int TOUCHED_BYTES = 256;
 
-    private static final byte[] ERASED_NAME = Erasure.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] ERASED_NAME =
+            Tombstone.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
 
     private final DataFileCache files;
-    private final Erasures erasures;
+    private final TombstoneSet erasures;
     private final LongConsumer onCorruptFrame;
-    private final ArchivedFrames archived;
+    private final ArchivedFrameAvailability archived;
     private final boolean isWriter;
 
     /** The read's watermark: trims at or above this sequence are ignored. */
@@ -70,16 +70,16 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private boolean readsBackwards;
 
     /** The page loader of the current segment. */
-    private @Nullable SlowPages pages;
+    private @Nullable PagePreloader pages;
 
     /** The extent table of the current segment, if its file is packed. */
-    private @Nullable PackedTable pieces;
+    private @Nullable ExtentTable pieces;
 
     /** Index of the packed file's extent that the frame reader currently wraps. */
     private int piece;
 
     /** The reader of the current segment, if its file is compressed. */
-    private @Nullable CompressedReader compressed;
+    private @Nullable CompressedSegmentReader compressed;
 
     /**
      * File offset of the event whose tombstone state is cached, or -1. Callers query an event
@@ -103,9 +103,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
      */
     FrameCursor(
             DataFileCache files,
-            Erasures erasures,
+            TombstoneSet erasures,
             LongConsumer onCorruptFrame,
-            ArchivedFrames archived,
+            ArchivedFrameAvailability archived,
             boolean isWriter) {
         this.files = files;
         this.erasures = erasures;
@@ -121,7 +121,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Turns read-ahead on or off. Read-ahead suits a caller that visits most pages in order. */
-    @Internal
     public void setSequential(boolean sequential, boolean isBackwards) {
         if (sequential == isSequential && isBackwards == readsBackwards) {
             return;
@@ -167,7 +166,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * Like {@link #moveToUnlessGone}, for a caller that reads only the header, or the events that
      * it selects through this cursor. In a large transaction, the other events are not read.
      */
-    @Internal
     public @Nullable FrameReader moveToHeader(long location) throws IOException {
         if (isWriter) {
             archived.requireAtHand(location);
@@ -189,7 +187,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             return lastFrame;
         } catch (CorruptSegmentException e) {
             throw reported(e, location);
-        } catch (NoSuchFileException | UnreachableException e) {
+        } catch (NoSuchFileException | StorageUnavailableException e) {
             onCorruptFrame.accept(location);
             throw e;
         }
@@ -200,7 +198,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Verifies the whole current frame, so that the caller can iterate over its events. */
-    @Internal
     public void verifyFrame() throws CorruptSegmentException {
         try {
             frame().verifyBody();
@@ -210,7 +207,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Moves to the event at a zero-based index of the current frame. */
-    @Internal
     public void moveToEvent(int index) throws IOException {
         try {
             FrameDirectory events = directoryOrVerify();
@@ -225,7 +221,6 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Moves to the current frame's event with a stream version; returns false if there is none. */
-    @Internal
     public boolean moveToVersion(StreamId streamId, long version, boolean isBackwards)
             throws IOException {
         byte[] stream = streamId.utf8();
@@ -233,6 +228,16 @@ public final class FrameCursor implements EventView, AutoCloseable {
                 () -> FrameDirectory.keyOfVersion(stream, version),
                 event -> event.streamVersion() == version && event.hasStreamId(stream),
                 isBackwards);
+    }
+
+    /** Like {@link #moveToVersion}, for a version that the index locates in the current frame. */
+    void moveToIndexedVersion(StreamId streamId, long version, boolean isBackwards)
+            throws IOException {
+        if (!moveToVersion(streamId, version, isBackwards)) {
+            throw new IOException(
+                    "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
+                            .formatted(description(), frame().fileOffset(), version, streamId));
+        }
     }
 
     /** Moves to the current frame's event with an id; returns false if there is none. */
@@ -326,12 +331,12 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Returns false only if a verified frame proves that compaction has removed the offset. */
-    private boolean moveInCompressed(FrameReader reader, CompressedReader file, long fileOffset)
-            throws IOException {
+    private boolean moveInCompressed(
+            FrameReader reader, CompressedSegmentReader file, long fileOffset) throws IOException {
         long start;
         try {
             start = moveToCovering(reader, file, fileOffset);
-        } catch (UnreachableException | CorruptSegmentException e) {
+        } catch (StorageUnavailableException | CorruptSegmentException e) {
             throw e;
         } catch (IOException e) {
             throw new CorruptSegmentException(
@@ -349,9 +354,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Moves the reader to the frame that covers an offset, and returns the start of that frame. */
-    private long moveToCovering(FrameReader reader, CompressedReader file, long fileOffset)
+    private long moveToCovering(FrameReader reader, CompressedSegmentReader file, long fileOffset)
             throws IOException {
-        CompressedReader.Group group = file.groupAt(fileOffset);
+        CompressedSegmentReader.Group group = file.groupAt(fileOffset);
         if (group == null) {
             throw new IOException("the table of the compressed file is corrupt");
         }
@@ -366,7 +371,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             reader.moveToHeader(group.start());
             return group.start();
         }
-        RecordDecoder.Frame decoded = file.frameAt(group, fileOffset);
+        CompressedFrameDecoder.Frame decoded = file.frameAt(group, fileOffset);
         if (decoded == null) {
             throw new IOException("its compressed record is corrupt");
         }
@@ -376,7 +381,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     /** Selects the extent that holds an offset; returns false if the packed file omits it. */
     private boolean moveToPiece(FrameReader reader, long fileOffset) {
-        PackedTable table = pieces;
+        ExtentTable table = pieces;
         if (table == null) {
             return true;
         }
@@ -406,9 +411,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     /** Reads the frames at {@code locations[first..end)} from the local disk concurrently. */
     void request(long[] locations, int first, int end) {
-        MappedPages.throwPendingError(); // do not swallow an error of the index lookup
-        try (FramePrefetcher frames = new FramePrefetcher(files, new TouchList())) {
-            MappedPages.read(() -> {
+        MappedPageGuard.throwPendingError(); // do not swallow an error of the index lookup
+        try (FramePrefetcher frames = new FramePrefetcher(files, new MemoryPrefetchList())) {
+            MappedPageGuard.read(() -> {
                 for (int i = first; i < end; i++) {
                     boolean isRepeated = i > first && locations[i] == locations[i - 1];
                     if (!isRepeated && !archived.areIn(FrameLocation.segmentNumber(locations[i]))) {
@@ -426,7 +431,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /**
      * Prefetches the start of the upcoming frames in one segment, so that their cache misses
      * overlap. Call before each move; it acts on every {@value #PREFETCH_BATCH}th call. Avoids a
-     * {@link TouchList}, which each scan would have to allocate, since all ranges are equally long.
+     * {@link MemoryPrefetchList}, which each scan would have to allocate, since all ranges are
+     * equally long.
      *
      * @param next index of the next frame among the first {@code count} of {@code locations}
      */
@@ -443,7 +449,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             return;
         }
         MemorySegment data = Objects.requireNonNull(lease).segment();
-        MappedPages.throwPendingError(); // do not swallow an error of the index lookup
+        MappedPageGuard.throwPendingError(); // do not swallow an error of the index lookup
         try {
             touched =
                     sumOfLines(
@@ -451,7 +457,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
                             locations,
                             next,
                             endOfResident(segmentNumber, locations, next, end));
-            MappedPages.throwPendingError();
+            MappedPageGuard.throwPendingError();
         } catch (InternalError _) {
             return; // moving to the unreadable frame will report it
         }
@@ -471,7 +477,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private static int sumOfLines(MemorySegment data, long[] locations, int next, int end) {
         int sum = 0;
-        for (int line = 0; line < TOUCHED_BYTES; line += TouchList.CACHE_LINE_BYTES) {
+        for (int line = 0; line < TOUCHED_BYTES; line += MemoryPrefetchList.CACHE_LINE_BYTES) {
             for (int i = next; i < end; i++) {
                 long fileOffset = FrameLocation.fileOffset(locations[i]) + line;
                 if (fileOffset < data.byteSize()) {
@@ -502,7 +508,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         close();
         isInArchive = archived.areIn(segmentNumber);
         if (isInArchive) {
-            SharedThreads.requireDedicatedThread();
+            ReaderPoolGuard.requireDedicatedThread();
         }
         DataFile file = files.of(segmentNumber);
         MappingCache.Lease newLease = file.mapped().acquire();
@@ -518,7 +524,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     private void choosePageLoader(FrameReader reader) {
-        SlowPages random = Objects.requireNonNull(lease).slowPages();
+        PagePreloader random = Objects.requireNonNull(lease).slowPages();
         if (isInArchive) {
             pages = random.forColdStorage(readsBackwards);
         } else {

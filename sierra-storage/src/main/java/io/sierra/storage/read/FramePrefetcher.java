@@ -1,10 +1,10 @@
 package io.sierra.storage.read;
 
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.index.TouchList;
-import io.sierra.storage.io.CompressedReader;
+import io.sierra.storage.index.MemoryPrefetchList;
+import io.sierra.storage.io.CompressedSegmentReader;
+import io.sierra.storage.io.ExtentTable;
 import io.sierra.storage.io.MappingCache.Lease;
-import io.sierra.storage.io.PackedTable;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,9 +23,10 @@ final class FramePrefetcher implements AutoCloseable {
     private static final int FIRST_REQUEST_BYTES = 640;
 
     private final DataFileCache files;
-    private final TouchList touchList;
+    private final MemoryPrefetchList touchList;
     private final Lease[] leases = new Lease[MAX_SEGMENTS];
-    private final @Nullable CompressedReader[] compressed = new CompressedReader[MAX_SEGMENTS];
+    private final @Nullable CompressedSegmentReader[] compressed =
+            new CompressedSegmentReader[MAX_SEGMENTS];
     private final int[] segmentNumbers = new int[MAX_SEGMENTS];
     private final List<RequestedFrame> requested = new ArrayList<>();
     private int count;
@@ -43,7 +44,7 @@ final class FramePrefetcher implements AutoCloseable {
     }
 
     /** Creates a prefetcher that borrows an empty list, and leaves it empty on close. */
-    FramePrefetcher(DataFileCache files, TouchList touchList) {
+    FramePrefetcher(DataFileCache files, MemoryPrefetchList touchList) {
         this.files = files;
         this.touchList = touchList;
     }
@@ -63,7 +64,7 @@ final class FramePrefetcher implements AutoCloseable {
             count++;
             compressed[held] = leases[held].compressedReader(leases[held].slowPages());
         }
-        CompressedReader reader = compressed[held];
+        CompressedSegmentReader reader = compressed[held];
         if (reader == null) {
             add(leases[held], FrameLocation.fileOffset(location));
         } else {
@@ -71,7 +72,7 @@ final class FramePrefetcher implements AutoCloseable {
         }
     }
 
-    private void addGroup(Lease file, CompressedReader.@Nullable Group group) {
+    private void addGroup(Lease file, CompressedSegmentReader.@Nullable Group group) {
         if (group == null) {
             return; // moving to the frame will report the corruption
         }
@@ -83,7 +84,7 @@ final class FramePrefetcher implements AutoCloseable {
     }
 
     private void add(Lease file, long fileOffset) {
-        PackedTable pieces = file.pieces();
+        ExtentTable pieces = file.pieces();
         long start = pieces == null ? fileOffset : pieces.physicalOffsetOf(fileOffset);
         if (start < 0 || start + FrameReader.HEADER_BYTES > file.segment().byteSize()) {
             return;

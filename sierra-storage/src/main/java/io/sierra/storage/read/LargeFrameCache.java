@@ -1,7 +1,7 @@
 package io.sierra.storage.read;
 
-import io.sierra.storage.internal.HeapPlan.Share;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameDirectory;
 import io.sierra.storage.segment.FrameReader;
@@ -11,8 +11,8 @@ import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An LRU cache of the directories of large transactions, so that reading a few events does not cost
- * as much as reading their whole transaction. Thread-safe.
+ * An LRU cache of the event offsets ({@code FrameDirectory}) within large transactions, so that
+ * reading a few events does not cost as much as reading their whole transaction. Thread-safe.
  */
 final class LargeFrameCache {
     /** The cache of all stores in this JVM, because its limit is a share of the heap. */
@@ -75,7 +75,7 @@ final class LargeFrameCache {
         FrameDirectory directory = get(key);
         if (directory == null && admits(key.sizeBytes())) {
             frame.verifyBody();
-            directory = MappedPages.read(() -> new FrameDirectory(frame));
+            directory = MappedPageGuard.read(() -> new FrameDirectory(frame));
             put(key, directory);
         }
         return directory;

@@ -1,6 +1,6 @@
 package io.sierra.storage.read;
 
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.MappingCache;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -15,7 +15,7 @@ record MappedBytes(MappingCache.Lease lease, MemorySegment bytes) implements Sto
 
     @Override
     public void copy(int offset, ByteBuffer target) throws IOException {
-        MappedPages.read(() -> {
+        MappedPageGuard.read(() -> {
             int length = target.remaining();
             lease.slowPages().fetch(bytes, offset, length);
             MemorySegment.copy(bytes, offset, MemorySegment.ofBuffer(target), 0, length);

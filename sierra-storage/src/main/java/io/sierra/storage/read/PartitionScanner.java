@@ -5,7 +5,7 @@ import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.selection.internal.SelectionIndex;
+import io.sierra.storage.selection.SelectionIndex;
 import java.io.IOException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +21,11 @@ class PartitionScanner extends EventScanner {
     private final StreamLister lister;
 
     /** Null until the scan meets a gone frame, so that other scans never search the index. */
-    private @Nullable SurvivorCursor survivors;
+    private @Nullable SurvivingEventCursor survivors;
 
     PartitionScanner(
             BucketIndex index,
-            SegmentTimes times,
+            SegmentTimeRanges times,
             FrameCursor cursor,
             int partitionId,
             IntFunction<@Nullable String> offlineReason,
@@ -92,7 +92,7 @@ class PartitionScanner extends EventScanner {
         }
         SelectionIndex selections = selections();
         if (selections != null) {
-            survivors = new SurvivorCursor(selections, partitionId, isBackwards());
+            survivors = new SurvivingEventCursor(selections, partitionId, isBackwards());
         }
     }
 
@@ -149,9 +149,13 @@ class PartitionScanner extends EventScanner {
         if (reason != null) {
             throw new PartitionFailedException(partitionId, reason, /* cause= */ null);
         }
-        throw new IOException(
+        throw missingFromIndex(partitionId, missing);
+    }
+
+    static IOException missingFromIndex(int partitionId, long sequence) {
+        return new IOException(
                 "partition %d: the index has no sequence %d, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
-                        .formatted(partitionId, missing));
+                        .formatted(partitionId, sequence));
     }
 
     private long after(long sequence) {

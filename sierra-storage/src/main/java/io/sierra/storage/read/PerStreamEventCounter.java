@@ -33,22 +33,22 @@ final class PerStreamEventCounter {
         if (by != EventGrouping.NONE) {
             long events = reader.countEvents(prefix, EventGrouping.NONE, watermarks).events();
             if (events > MAX_READ) {
-                throw new CountRefusedException(
+                throw new CountTooExpensiveException(
                         "this count has to read the events of the matching streams, which is limited to %d events, but they have %d: use a longer prefix, or count without grouping"
                                 .formatted(MAX_READ, events));
             }
         }
-        EventTally tally = new EventTally();
-        StreamRange rest = new StreamRange(prefix, FROM_START);
+        EventCountAccumulator tally = new EventCountAccumulator();
+        StreamNameRange rest = new StreamNameRange(prefix, FROM_START);
         boolean hasMore = true;
         while (hasMore) {
-            StreamPage page = reader.listStreams(rest, PAGE_STREAMS, watermarks);
+            StreamListPage page = reader.listStreams(rest, PAGE_STREAMS, watermarks);
             for (ListedStream stream : page.streams()) {
                 tally.add(1, by == EventGrouping.NONE ? stream.events() : read(stream, by, tally));
             }
             hasMore = page.hasMore();
             if (hasMore) {
-                LongRead.requireWanted();
+                ReadCancellation.requireWanted();
                 rest = rest.after(page.goesOnAfter().orElseThrow().utf8());
             }
         }
@@ -56,7 +56,8 @@ final class PerStreamEventCounter {
     }
 
     /** Adds a stream's events to their groups, and returns the number of events. */
-    private long read(ListedStream stream, EventGrouping by, EventTally tally) throws IOException {
+    private long read(ListedStream stream, EventGrouping by, EventCountAccumulator tally)
+            throws IOException {
         long before = eventsRead;
         var _ =
                 reader.scanStream(
@@ -69,19 +70,20 @@ final class PerStreamEventCounter {
                         event -> {
                             eventsRead++;
                             add(event, by, tally);
-                            return eventsRead <= MIN_READ_BEFORE_CANCEL || !LongRead.isAbandoned();
+                            return eventsRead <= MIN_READ_BEFORE_CANCEL
+                                    || !ReadCancellation.isAbandoned();
                         });
         if (eventsRead > MIN_READ_BEFORE_CANCEL) {
-            LongRead.requireWanted();
+            ReadCancellation.requireWanted();
         }
         return eventsRead - before;
     }
 
-    private static void add(EventView event, EventGrouping by, EventTally tally) {
+    private static void add(EventView event, EventGrouping by, EventCountAccumulator tally) {
         switch (by) {
             case NONE -> {}
             case NAME -> tally.addName(event.storedName(), 1);
-            case DAY -> tally.addDay(EventTally.dayOf(event.timestampNanos()), 1);
+            case DAY -> tally.addDay(EventCountAccumulator.dayOf(event.timestampNanos()), 1);
         }
     }
 }

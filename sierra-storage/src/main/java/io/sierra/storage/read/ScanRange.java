@@ -1,7 +1,6 @@
 package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventSelection;
-import io.sierra.protocol.internal.Internal;
 
 /**
  * The range, direction and filter of a stream or partition scan.
@@ -25,7 +24,6 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
     }
 
     /** Returns the unfiltered range from {@code first} up to and including {@code last}. */
-    @Internal
     public static ScanRange ascending(long first, long last) {
         return new ScanRange(first, last, /* isBackwards= */ false);
     }

@@ -2,20 +2,17 @@ package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.internal.HeapPlan;
-import io.sierra.storage.internal.ReadCacheBudget;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.read.internal.CacheFill;
-import io.sierra.storage.read.internal.ReadCache;
-import io.sierra.storage.read.internal.TombstoneIndex;
-import io.sierra.storage.segment.LostRange;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.resources.HeapBudgetPlan;
+import io.sierra.storage.resources.ReadCacheBudget;
+import io.sierra.storage.segment.LostEventRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +36,6 @@ public final class StoreReader implements EventReader {
     private final ReadCacheBudget cacheBudget;
 
     /** Provides the readers of a store's buckets. */
-    @FunctionalInterface
     public interface BucketReaders {
         /**
          * Returns the reader of a partition's bucket.
@@ -50,26 +46,7 @@ public final class StoreReader implements EventReader {
         BucketReader of(int partitionId) throws IOException;
 
         /** Runs a read, during which the reader of the partition's bucket stays valid. */
-        @Internal
-        default <T> T read(int partitionId, MappedPages.Read<T> read) throws IOException {
-            return MappedPages.read(read);
-        }
-    }
-
-    /**
-     * Creates a reader.
-     *
-     * @param watermarks indexed by partition id
-     * @param offlineReason returns the reason why a partition is offline, or null
-     * @param anyOffline returns false if certainly no partition is offline
-     */
-    public StoreReader(
-            Partitioning partitioning,
-            BucketReaders buckets,
-            List<Watermark> watermarks,
-            IntFunction<@Nullable String> offlineReason,
-            BooleanSupplier anyOffline) {
-        this(partitioning, buckets, watermarks, offlineReason, anyOffline, new ReadCacheBudget());
+        <T> T read(int partitionId, MappedPageGuard.Read<T> read) throws IOException;
     }
 
     /** Creates a reader whose cache follows a budget. */
@@ -86,13 +63,15 @@ public final class StoreReader implements EventReader {
         this.watermarks = List.copyOf(watermarks);
         this.offlineReason = offlineReason;
         this.anyOffline = anyOffline;
-        setCacheBytes(Math.min(DEFAULT_CACHE_BYTES, HeapPlan.CURRENT.heapBytes() / CACHE_DIVISOR));
+        setCacheBytes(
+                Math.min(DEFAULT_CACHE_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / CACHE_DIVISOR));
         cacheBudget.onShrink(this::clearCaches);
     }
 
     /** Sets the total size of the buckets' read caches. Call before the first {@link #cached}. */
     public void setCacheBytes(long bytes) {
-        cacheBudget.setCapacity(bytes, HeapPlan.CURRENT.ceilingBytes(HeapPlan.Share.READ_CACHE));
+        cacheBudget.setCapacity(
+                bytes, HeapBudgetPlan.CURRENT.ceilingBytes(HeapBudgetPlan.Share.READ_CACHE));
     }
 
     private long bucketCacheBytes() {
@@ -119,7 +98,7 @@ public final class StoreReader implements EventReader {
             StreamId streamId, PartitionKey partitionKey, long watermark) {
         int partitionId = partitioning.partitionOf(partitionKey);
         // A system stream may have events under two partition keys.
-        ReadCache cache = OwnStreams.contains(streamId) ? null : cacheOf(partitionId);
+        ReadCache cache = SystemStreams.contains(streamId) ? null : cacheOf(partitionId);
         return cache == null
                 ? null
                 : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes(), this);
@@ -142,17 +121,17 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public ReadAhead readAhead() {
-        return new StoreReadAhead(partitioning, buckets);
+    public BatchReadPrefetcher readAhead() {
+        return new StoreBatchReadPrefetcher(partitioning, buckets);
     }
 
     @Override
     public boolean get(EventId id, EventVisitor visitor) throws IOException {
-        return get(id, ReadHint.NONE, visitor);
+        return get(id, PrefetchedLookup.NONE, visitor);
     }
 
     @Override
-    public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
+    public boolean get(EventId id, PrefetchedLookup hint, EventVisitor visitor) throws IOException {
         int homePartition = partitioning.partitionNamedBy(id);
         IOException unavailable = null;
         try {
@@ -181,7 +160,7 @@ public final class StoreReader implements EventReader {
             if (get(
                     bucketId,
                     id,
-                    ReadHint.NONE,
+                    PrefetchedLookup.NONE,
                     partitionId -> partitionId != homePartition,
                     visitor)) {
                 return true;
@@ -213,7 +192,11 @@ public final class StoreReader implements EventReader {
     }
 
     private boolean get(
-            int bucketId, EventId id, ReadHint hint, IntPredicate partitions, EventVisitor visitor)
+            int bucketId,
+            EventId id,
+            PrefetchedLookup hint,
+            IntPredicate partitions,
+            EventVisitor visitor)
             throws IOException {
 
         return buckets.read(
@@ -244,7 +227,7 @@ public final class StoreReader implements EventReader {
      * Runs a read, and throws if the partition goes offline during it. The read may trigger an
      * index rebuild that discovers lost frames, and would mistake the gap for the stream's end.
      */
-    private <T> T readUnlessOffline(int partitionId, long watermark, MappedPages.Read<T> read)
+    private <T> T readUnlessOffline(int partitionId, long watermark, MappedPageGuard.Read<T> read)
             throws IOException {
         String before = offlineReason.apply(partitionId);
         @Nullable T result = null;
@@ -268,12 +251,12 @@ public final class StoreReader implements EventReader {
     @Override
     public long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
-        return streamVersion(streamId, partitionKey, watermark, ReadHint.NONE);
+        return streamVersion(streamId, partitionKey, watermark, PrefetchedLookup.NONE);
     }
 
     @Override
     public long streamVersion(
-            StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
+            StreamId streamId, PartitionKey partitionKey, long watermark, PrefetchedLookup hint)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         return readUnlessOffline(
@@ -281,7 +264,7 @@ public final class StoreReader implements EventReader {
                 watermark,
                 () -> {
                     BucketReader bucket = buckets.of(partitionId);
-                    CacheFill fill =
+                    ReadCacheLoader fill =
                             bucket.cache()
                                     .fillForVersion(partitionId, streamId, partitionKey, watermark);
                     long last = lastVersion(partitionId, streamId, partitionKey, watermark, hint);
@@ -290,7 +273,7 @@ public final class StoreReader implements EventReader {
                                 last,
                                 bucket.lastIndexedVersion(StreamKey.of(streamId, partitionId)));
                     }
-                    return last < 0 && OwnStreams.isStrayKey(streamId, partitionKey)
+                    return last < 0 && SystemStreams.isStrayKey(streamId, partitionKey)
                             ? lastStrayVersion(partitionId, streamId, partitionKey, watermark)
                             : last;
                 });
@@ -307,7 +290,7 @@ public final class StoreReader implements EventReader {
                                 partitionId,
                                 streamId,
                                 partitionKey,
-                                new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false),
+                                ScanRange.ascending(0, Long.MAX_VALUE),
                                 Long.MAX_VALUE,
                                 watermark,
                                 event -> {
@@ -352,7 +335,7 @@ public final class StoreReader implements EventReader {
                                             streamId,
                                             /* partitionKey= */ null,
                                             watermark,
-                                            ReadHint.NONE);
+                                            PrefetchedLookup.NONE);
                             BucketReader bucket = buckets.of(partitionId);
                             try (FrameCursor cursor = bucket.cursor().asOf(watermark)) {
                                 return last >= 0
@@ -362,12 +345,7 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
-        return lifeStart(streamId, partitionKey, Long.MAX_VALUE);
-    }
-
-    @Override
-    public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         return lookUp(TombstoneIndex::generationStart, streamId, partitionKey, watermark);
     }
@@ -411,7 +389,7 @@ public final class StoreReader implements EventReader {
             StreamId streamId,
             @Nullable PartitionKey partitionKey,
             long watermark,
-            ReadHint hint)
+            PrefetchedLookup hint)
             throws IOException {
         BucketReader bucket = buckets.of(partitionId);
         StreamKey stream = StreamKey.of(streamId, partitionId);
@@ -460,7 +438,6 @@ public final class StoreReader implements EventReader {
                                 .expiredRange(partitionId, firstSequence, endSequence));
     }
 
-    @Internal
     @Override
     public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
             throws IOException {
@@ -470,9 +447,8 @@ public final class StoreReader implements EventReader {
                 () -> buckets.of(partitionId).findLoss(partitionId, firstSequence, endSequence));
     }
 
-    @Internal
     @Override
-    public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         return readUnlessOffline(
                         partitionId,
                         sequence + 1,
@@ -483,9 +459,9 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
+    public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
             throws IOException {
-        List<StreamPage> pages = new ArrayList<>();
+        List<StreamListPage> pages = new ArrayList<>();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
@@ -499,7 +475,7 @@ public final class StoreReader implements EventReader {
             }
         }
         requireOnline(watermarks);
-        return StreamPage.merge(pages, count);
+        return StreamListPage.merge(pages, count);
     }
 
     /** Throws if a read may have missed events because its partition was removed meanwhile. */
@@ -528,7 +504,7 @@ public final class StoreReader implements EventReader {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
         IntPredicate wanted = id -> watermarks[id] > 0;
-        EventTally tally = new EventTally();
+        EventCountAccumulator tally = new EventCountAccumulator();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
                 int bucket = bucketId;
@@ -567,7 +543,7 @@ public final class StoreReader implements EventReader {
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         ScanRange ofKey =
-                range.isBackwards() && OwnStreams.isStrayKey(streamId, partitionKey)
+                range.isBackwards() && SystemStreams.isStrayKey(streamId, partitionKey)
                         ? range.upTo(streamVersion(streamId, partitionKey, watermark))
                         : range;
         return readUnlessOffline(

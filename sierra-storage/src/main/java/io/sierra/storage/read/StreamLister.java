@@ -3,8 +3,7 @@ package io.sierra.storage.read;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.selection.internal.SelectionIndex;
+import io.sierra.storage.selection.SelectionIndex;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,8 @@ public interface StreamLister {
     StreamLister NONE =
             new StreamLister() {
                 @Override
-                public StreamPage list(StreamRange range, int count, IntPredicate partitions)
+                public StreamListPage list(
+                        StreamNameRange range, int count, IntPredicate partitions)
                         throws IOException {
                     throw new IOException(
                             "this reader cannot list streams: it has no access to a stream"
@@ -32,7 +32,8 @@ public interface StreamLister {
             };
 
     /** Lists the streams of the given partitions; see {@link EventReader#listStreams}. */
-    StreamPage list(StreamRange range, int count, IntPredicate partitions) throws IOException;
+    StreamListPage list(StreamNameRange range, int count, IntPredicate partitions)
+            throws IOException;
 
     /** Counts all events of the given partitions; see {@link EventReader#countEvents}. */
     EventCounts count(EventGrouping by, IntPredicate partitions) throws IOException;
@@ -44,7 +45,6 @@ public interface StreamLister {
     }
 
     /** Returns the index of event names and stream categories, or null if there is none. */
-    @Internal
     default @Nullable SelectionIndex selections() {
         return null;
     }

@@ -1,13 +1,14 @@
 package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventSelection;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class StreamScanner extends EventScanner {
     private final IntFunction<@Nullable String> offlineReason;
     private final ScanTarget stream;
     private final StreamKey key;
-    private final StreamTimes.@Nullable Search timeSearch;
+    private final StreamTimeRangeCache.@Nullable Search timeSearch;
 
     /** The last version not found in the index. It is retried once, as indexing may lag. */
     private long lastMissing = END;
@@ -37,8 +38,8 @@ final class StreamScanner extends EventScanner {
     /** Creates a scanner; {@code offlineReason} returns why a partition is offline, or null. */
     StreamScanner(
             BucketIndex index,
-            SegmentTimes times,
-            StreamTimes streamTimes,
+            SegmentTimeRanges times,
+            StreamTimeRangeCache streamTimes,
             IntFunction<@Nullable String> offlineReason,
             FrameCursor cursor,
             ScanTarget stream,
@@ -73,7 +74,7 @@ final class StreamScanner extends EventScanner {
         return count >= MIN_SEQUENTIAL_EVENTS
                 && FrameLocation.segmentNumber(first) == FrameLocation.segmentNumber(last)
                 && Math.abs(FrameLocation.fileOffset(last) - FrameLocation.fileOffset(first))
-                        <= (long) count * MappedPages.PAGE_BYTES;
+                        <= (long) count * MappedPageGuard.PAGE_BYTES;
     }
 
     @Override
@@ -87,12 +88,7 @@ final class StreamScanner extends EventScanner {
             return next;
         }
 
-        if (!cursor.moveToVersion(stream.id(), wanted, isBackwards())) {
-            throw new IOException(
-                    "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
-                            .formatted(
-                                    cursor.description(), frame.fileOffset(), wanted, stream.id()));
-        }
+        cursor.moveToIndexedVersion(stream.id(), wanted, isBackwards());
         if (cursor.isExpired()) {
             return skipExpired(wanted);
         }
@@ -100,7 +96,7 @@ final class StreamScanner extends EventScanner {
             // A stream has one key, but in a system stream the server's events may follow a
             // client's.
             boolean mayFollow =
-                    !isBackwards() && OwnStreams.isOwnKey(stream.id(), stream.partitionKey());
+                    !isBackwards() && SystemStreams.isOwnKey(stream.id(), stream.partitionKey());
             return mayFollow ? next : END;
         }
         if (frame.partitionSequence() < stream.watermark()) {

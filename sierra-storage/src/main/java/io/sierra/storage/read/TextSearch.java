@@ -1,6 +1,5 @@
 package io.sierra.storage.read;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +50,6 @@ public final class TextSearch {
     }
 
     /** Returns true if the bytes of a file contain the text, as stored or with JSON escapes. */
-    @Internal
     public boolean isInFile(DeviceFile file) throws IOException {
         matcher.reset();
         return anyChunkOfFile(file, matcher::find)

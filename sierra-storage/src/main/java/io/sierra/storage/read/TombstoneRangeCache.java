@@ -1,11 +1,12 @@
 package io.sierra.storage.read;
 
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.selection.internal.TombstoneRanges;
+import io.sierra.storage.selection.TombstoneRanges;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.util.Map;
@@ -14,7 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Derives the {@link TombstoneRanges} of a bucket's partitions from their logs. Thread-safe. */
+/**
+ * Computes from the log, and caches, the ranges of sequences that tombstones may have changed in
+ * each partition of a bucket ({@link TombstoneRanges}). Thread-safe.
+ */
 final class TombstoneRangeCache {
     /** The most tombstones that one lookup reads, which bounds the delay of a page. */
     private static final int MAX_READS = 256;
@@ -38,7 +42,7 @@ final class TombstoneRangeCache {
      * only earlier events. Returns null if tombstones remain for the next call, or cannot be read.
      */
     @Nullable TombstoneRanges from(int partitionId, long sequence) throws IOException {
-        StreamKey stream = StreamKey.of(Erasure.STREAM, partitionId);
+        StreamKey stream = StreamKey.of(Tombstone.STREAM, partitionId);
         long end = index.lastStreamVersion(stream.high(), stream.low()) + 1;
         if (end == 0) {
             return TombstoneRanges.NONE;
@@ -62,8 +66,9 @@ final class TombstoneRangeCache {
                     return read.ranges;
                 }
                 FrameReader frame = exists ? cursor.moveToUnlessGone(found.location()) : null;
-                TombstoneRanges ranges = add(frame == null ? null : Erasure.in(frame), read.ranges);
-                MappedPages.throwPendingError();
+                TombstoneRanges ranges =
+                        add(frame == null ? null : Tombstone.in(frame), read.ranges);
+                MappedPageGuard.throwPendingError();
                 read =
                         new Known(
                                 Math.min(read.first, number),
@@ -71,7 +76,7 @@ final class TombstoneRangeCache {
                                 ranges);
                 known.put(partitionId, new SoftReference<>(read));
             }
-        } catch (SharedThreads.InArchiveException e) {
+        } catch (ReaderPoolGuard.InArchiveException e) {
             throw e;
         } catch (IOException _) {
             // The scan reports the error if the scan reaches the tombstone.
@@ -79,14 +84,14 @@ final class TombstoneRangeCache {
         return null;
     }
 
-    private TombstoneRanges add(@Nullable Erasure tombstone, TombstoneRanges before)
+    private TombstoneRanges add(@Nullable Tombstone tombstone, TombstoneRanges before)
             throws IOException {
         if (tombstone == null) {
             return before;
         }
         TombstoneRanges ranges = before.with(tombstone);
         // The range for a deleted stream's snapshots starts at 0, but most streams have none.
-        for (Erasure part : tombstone.byStream()) {
+        for (Tombstone part : tombstone.byStream()) {
             StreamKey stream = StreamKey.of(part.streamId(), part.partitionId());
             if (!part.equals(tombstone)
                     && index.lastStreamVersion(stream.high(), stream.low()) >= 0) {

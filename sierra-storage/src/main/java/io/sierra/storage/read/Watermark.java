@@ -1,17 +1,17 @@
 package io.sierra.storage.read;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.OwnedBy;
-import io.sierra.storage.concurrent.Owner;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.concurrent.ThreadOwner;
 
 /**
- * A partition's first sequence that readers may not see yet; 0 for an empty partition. It decreases
- * only if the partition is removed from this node, and it alone decides which events are visible.
+ * The commit position of a partition: the first sequence that readers may not see yet, or 0 for an
+ * empty partition. It decreases only if the partition is removed from this node, and it alone
+ * decides which events are visible.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class Watermark {
-    private final Owner owner = new Owner();
+    private final ThreadOwner owner = new ThreadOwner();
     @Published private volatile long end;
 
     /** The highest end before a removal. Guarded by the bucket's lock for readers. */
@@ -35,7 +35,6 @@ public final class Watermark {
     }
 
     /** Sets the end after the bucket was reopened, while no reader runs. */
-    @Internal
     public void resetTo(long newEnd) {
         removedEnd = Math.max(removedEnd, end);
         end = newEnd;

@@ -1,6 +1,5 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 
 /** Thrown for corrupt segment data. The message has file, offset, expected and actual value. */
@@ -15,7 +14,6 @@ public final class CorruptSegmentException extends IOException {
     }
 
     /** Reports data that cannot be read or decoded; the message must name the file and offset. */
-    @Internal
     public CorruptSegmentException(String unreadable) {
         super(unreadable);
     }

@@ -1,7 +1,6 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.FrameLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -62,13 +61,9 @@ public final class EncodedEntry {
     }
 
     /** Copies the reader's current entry, without the padding of a run. */
-    @Internal
     public static EncodedEntry copyOf(FrameReader frame) {
-        if (frame.kind() == FrameKind.GONE) {
-            return ofGone(frame.hole());
-        }
-        if (frame.kind() == FrameKind.LOST) {
-            return ofLost(frame.hole());
+        if (frame.kind().isHole()) {
+            return ofHole(frame.kind(), frame.hole());
         }
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
         frame.copyFrame(bytes);
@@ -77,20 +72,19 @@ public final class EncodedEntry {
 
     /** Encodes a range of expired entries as a frame of minimal length. */
     public static EncodedEntry ofGone(LostEntries run) {
-        int length = (int) run.lengthBytes();
-        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        new FrameEncoder()
-                .encodeGone(bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
-        return new EncodedEntry(bytes.array());
+        return ofHole(FrameKind.GONE, run);
     }
 
     /** Encodes a range of lost entries as a frame of minimal length. */
-    @Internal
     public static EncodedEntry ofLost(LostEntries run) {
+        return ofHole(FrameKind.LOST, run);
+    }
+
+    private static EncodedEntry ofHole(FrameKind kind, LostEntries run) {
         int length = (int) run.lengthBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
         new FrameEncoder()
-                .encodeLost(bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
+                .encodeHole(kind, bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
         return new EncodedEntry(bytes.array());
     }
 
@@ -119,7 +113,6 @@ public final class EncodedEntry {
     }
 
     /** Returns a new reader that is positioned on this entry. */
-    @Internal
     public FrameReader reader() {
         FrameReader reader =
                 new FrameReader(PLACEHOLDER_SEGMENT, "a log entry", MemorySegment.NULL);
@@ -128,7 +121,6 @@ public final class EncodedEntry {
     }
 
     /** Returns a copy for which {@link #mayReuseVersions} is true. The mark is never stored. */
-    @Internal
     public EncodedEntry withVersionCheck() {
         EncodedEntry copy = new EncodedEntry(frame().clone());
         LONG.set(copy.frame, FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
@@ -136,7 +128,6 @@ public final class EncodedEntry {
     }
 
     /** Returns true if the sender has lost events, whose stream versions it may not know. */
-    @Internal
     public boolean mayReuseVersions() {
         return (long) LONG.get(frame, FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
     }

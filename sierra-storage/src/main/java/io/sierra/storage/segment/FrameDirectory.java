@@ -1,7 +1,6 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.FrameLayout;
 import java.util.function.Predicate;
 
 /**
@@ -9,7 +8,6 @@ import java.util.function.Predicate;
  * stream version. The file has only one checksum for the whole frame. A directory is derived from a
  * verified frame, and lets later reads verify just the events that they use. Immutable.
  */
-@Internal
 public final class FrameDirectory {
     private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 

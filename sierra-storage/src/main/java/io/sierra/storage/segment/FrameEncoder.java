@@ -2,8 +2,8 @@ package io.sierra.storage.segment;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
-import io.sierra.storage.io.internal.EventLayout;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.EventLayout;
+import io.sierra.storage.io.FrameLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -57,7 +57,8 @@ public final class FrameEncoder {
 
     /** Returns the size of a checkpoint frame for this many partitions. */
     public static long lengthOfCheckpoint(int partitions) {
-        return FrameLayout.align(FrameLayout.HEADER_LENGTH + Checkpoint.lengthBytes(partitions));
+        return FrameLayout.align(
+                FrameLayout.HEADER_LENGTH + SegmentCheckpoint.lengthBytes(partitions));
     }
 
     /**
@@ -139,42 +140,35 @@ public final class FrameEncoder {
 
     /** Encodes the checkpoint frame that starts a segment. */
     public void encodeCheckpoint(
-            ByteBuffer buffer, FrameStamp stamp, Collection<Checkpoint.Position> positions) {
+            ByteBuffer buffer, FrameStamp stamp, Collection<SegmentCheckpoint.Position> positions) {
         encodeCheckpoint(buffer, stamp, positions, /* carriedBytes= */ 0, /* lengthBytes= */ 0);
     }
 
     /**
      * Encodes a checkpoint frame that replaces another one or precedes carried entries.
      *
-     * @param carriedBytes see {@link Checkpoint}
+     * @param carriedBytes see {@link SegmentCheckpoint}
      * @param lengthBytes minimum length of the frame, which is padded with zeros
      */
     public void encodeCheckpoint(
             ByteBuffer buffer,
             FrameStamp stamp,
-            Collection<Checkpoint.Position> positions,
+            Collection<SegmentCheckpoint.Position> positions,
             long carriedBytes,
             int lengthBytes) {
         int start = buffer.position();
         buffer.position(start + FrameLayout.HEADER_LENGTH);
-        Checkpoint.encode(buffer, positions);
+        SegmentCheckpoint.encode(buffer, positions);
         putZeros(buffer, start + lengthBytes);
         finish(buffer, start, stamp, LogEntry.checkpoint(carriedBytes));
     }
 
-    /** Encodes a marker for lost entries, zero-padded to {@code lengthBytes}. */
-    public void encodeLost(
-            ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
-        encodeHole(FrameKind.LOST, buffer, stamp, entries, lengthBytes);
-    }
-
-    /** Encodes a marker for expired entries, zero-padded to {@code lengthBytes}. */
-    public void encodeGone(
-            ByteBuffer buffer, FrameStamp stamp, LostEntries entries, int lengthBytes) {
-        encodeHole(FrameKind.GONE, buffer, stamp, entries, lengthBytes);
-    }
-
-    private void encodeHole(
+    /**
+     * Encodes a marker for lost or expired entries, zero-padded to {@code lengthBytes}.
+     *
+     * @param kind {@link FrameKind#LOST} or {@link FrameKind#GONE}
+     */
+    public void encodeHole(
             FrameKind kind,
             ByteBuffer buffer,
             FrameStamp stamp,
@@ -307,17 +301,5 @@ public final class FrameEncoder {
                 .add(header, second, body - second)
                 .add(buffer, start + body, length - body)
                 .value();
-    }
-
-    /**
-     * @deprecated Use the overload with {@code carriedBytes}, and pass 0.
-     */
-    @Deprecated
-    public void encodeCheckpoint(
-            ByteBuffer buffer,
-            FrameStamp stamp,
-            Collection<Checkpoint.Position> positions,
-            int lengthBytes) {
-        encodeCheckpoint(buffer, stamp, positions, /* carriedBytes= */ 0, lengthBytes);
     }
 }

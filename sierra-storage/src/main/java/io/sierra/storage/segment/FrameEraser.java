@@ -1,8 +1,7 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.internal.EventLayout;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.EventLayout;
+import io.sierra.storage.io.FrameLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Set;
@@ -21,21 +20,6 @@ public final class FrameEraser {
     private static final long CUSTOM_UUID_VERSION = 0x8000;
 
     private final FrameEncoder encoder = new FrameEncoder();
-
-    /**
-     * Copies the reader's frame to a buffer, erasing the events that match {@code isErased}.
-     *
-     * @param lengthBytes minimum length of the copy, which is padded with zeros
-     * @return the buffer position at which the padding starts
-     */
-    public int putWithout(
-            FrameReader frame,
-            Predicate<FrameReader> isErased,
-            int lengthBytes,
-            ByteBuffer target,
-            FrameStamp stamp) {
-        return putWithout(frame, isErased, /* isExpired= */ _ -> false, lengthBytes, target, stamp);
-    }
 
     /** Copies the reader's frame, erasing matching events and also flagging expired ones. */
     public int putWithout(
@@ -87,7 +71,6 @@ public final class FrameEraser {
     }
 
     /** Returns the reader's entry without the matching events' contents, and without padding. */
-    @Internal
     public EncodedEntry copyWithout(
             FrameReader frame, Predicate<FrameReader> isErased, Predicate<FrameReader> isExpired) {
         ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
@@ -114,7 +97,6 @@ public final class FrameEraser {
      * Copies a checkpoint or replicas frame as if the logs of some partitions were empty. Promises
      * remain.
      */
-    @Internal
     public void putWithoutLogs(
             FrameReader frame,
             Set<Integer> partitionIds,
@@ -127,7 +109,7 @@ public final class FrameEraser {
         ByteBuffer body = ByteBuffer.allocate(2 * bodyLength).order(ByteOrder.LITTLE_ENDIAN);
         if (frame.kind() == FrameKind.CHECKPOINT) {
             putCheckpoint(frame, erasedNanos, target, stamp);
-            Checkpoint.encode(
+            SegmentCheckpoint.encode(
                     body,
                     frame.checkpoint().stream()
                             .filter(end -> !partitionIds.contains(end.partitionId()))

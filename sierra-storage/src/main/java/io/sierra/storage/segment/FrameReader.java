@@ -2,11 +2,10 @@ package io.sierra.storage.segment;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.MappedPages;
-import io.sierra.storage.io.SlowPages;
-import io.sierra.storage.io.internal.EventLayout;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.EventLayout;
+import io.sierra.storage.io.FrameLayout;
+import io.sierra.storage.io.MappedPageGuard;
+import io.sierra.storage.io.PagePreloader;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -61,14 +60,14 @@ public final class FrameReader {
 
     private final SegmentChecksum checksum = new SegmentChecksum();
 
-    /** Buffer for {@link MappedPages#requireReadable}. */
+    /** Buffer for {@link MappedPageGuard#requireReadable}. */
     private final byte[] probe = new byte[1];
 
     /** Cache of decoded stream ids; created lazily, because most readers never need it. */
     private @Nullable StreamIdCache streamIds;
 
     /** Loads pages before they are read; null if the data is not a mapped file. */
-    private @Nullable SlowPages slowPages;
+    private @Nullable PagePreloader slowPages;
 
     private SegmentId segment;
     private String file;
@@ -156,7 +155,7 @@ public final class FrameReader {
     }
 
     /** Makes this reader fetch the pages of a mapped file before reading them. */
-    public void fetchFrom(SlowPages pages) {
+    public void fetchFrom(PagePreloader pages) {
         slowPages = pages;
     }
 
@@ -183,12 +182,11 @@ public final class FrameReader {
      * Like {@link #moveTo}, but verifies only the header. Before reading the body, call {@link
      * #verifyBody} or select an event with a {@link FrameDirectory}.
      */
-    @Internal
     public void moveToHeader(long fileOffset) throws CorruptSegmentException {
         try {
             if (lookAtHeader(fileOffset) < 0 || !viewBody()) {
                 // An unreadable page can make a valid frame look corrupt, but never the reverse.
-                MappedPages.throwPendingError();
+                MappedPageGuard.throwPendingError();
                 throw noFrameError(fileOffset);
             }
             isBodyUnverified = true;
@@ -198,11 +196,10 @@ public final class FrameReader {
     }
 
     /** Verifies the body after {@link #moveToHeader}, unless the body is already verified. */
-    @Internal
     public void verifyBody() throws CorruptSegmentException {
         try {
             if (isBodyUnverified && bodyChecksum() != storedBodyChecksum()) {
-                MappedPages.throwPendingError();
+                MappedPageGuard.throwPendingError();
                 throw corruptBodyError(fileOffset());
             }
             isBodyUnverified = false;
@@ -266,17 +263,9 @@ public final class FrameReader {
     }
 
     /**
-     * Returns true if this frame is a log entry that ends exactly at the end of the file, which
-     * implies truncation. A writer always allocates space for one more frame after an entry, and a
-     * clean shutdown writes a durable-end frame there before it shortens the file.
-     */
-    public boolean isEntryAtEndOf(long fileLengthBytes) {
-        return kind().isLogEntry() && nextFileOffset() >= fileLengthBytes;
-    }
-
-    /**
-     * Creates the exception for a file that is truncated within a frame, or right after a
-     * {@linkplain #isEntryAtEndOf log entry}.
+     * Creates the exception for a file that is truncated within a frame, or right after a log
+     * entry. A writer always allocates space for one more frame after an entry, and a clean
+     * shutdown writes a durable-end frame there before it shortens the file.
      */
     public CorruptSegmentException cutOff(long fileOffset) {
         if (lookAtHeader(fileOffset) >= 0 && kind() == FrameKind.FILLER) {
@@ -510,8 +499,8 @@ public final class FrameReader {
     }
 
     /** Decodes the body of a {@link FrameKind#CHECKPOINT} frame. */
-    public List<Checkpoint.Position> checkpoint() {
-        return Checkpoint.decode(data, frame + FrameLayout.HEADER_LENGTH);
+    public List<SegmentCheckpoint.Position> checkpoint() {
+        return SegmentCheckpoint.decode(data, frame + FrameLayout.HEADER_LENGTH);
     }
 
     /** Decodes the body of a {@link FrameKind#REPLICAS} frame. */
@@ -553,7 +542,6 @@ public final class FrameReader {
     }
 
     /** Returns a view of the verified frame, without the zeros that replace removed data. */
-    @Internal
     public ByteBuffer contents() {
         long length =
                 switch (kind()) {
@@ -620,7 +608,6 @@ public final class FrameReader {
     }
 
     /** Returns true if any event of the frame {@link #isExpired}. Rewinds. */
-    @Internal
     public boolean hasExpiredEvent() {
         boolean isFound = false;
         rewindEvents();
@@ -815,17 +802,14 @@ public final class FrameReader {
         return copyOf(streamIdOffset(), streamIdLengthBytes());
     }
 
-    @Internal
     public byte[] nameBytes() {
         return copyOf(streamIdOffset() + streamIdLengthBytes(), nameLengthBytes());
     }
 
-    @Internal
     public byte[] metadataBytes() {
         return copyOf(metadataOffset(), metadataLengthBytes());
     }
 
-    @Internal
     public byte[] payloadBytes() {
         return copyOf(metadataOffset() + metadataLengthBytes(), payloadLengthBytes());
     }
@@ -848,7 +832,6 @@ public final class FrameReader {
     /**
      * Returns the unverified length field of the header at an offset, as a hint for prefetching.
      */
-    @Internal
     public static int peekLengthBytes(MemorySegment file, long offset) {
         return file.get(INT, offset + FrameLayout.LENGTH_OFFSET);
     }
@@ -869,7 +852,7 @@ public final class FrameReader {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
         // The header's pages have already been fetched.
-        long nextPage = MappedPages.startOfPage(data, body);
+        long nextPage = MappedPageGuard.startOfPage(data, body);
         if (nextPage < end) {
             fetch(nextPage, end);
         }
@@ -900,7 +883,7 @@ public final class FrameReader {
     /** Probes mapped pages first, because checksumming an unreadable page would crash the JVM. */
     private void requirePages(long start, long end) {
         if (data.isMapped()) {
-            MappedPages.requireReadable(data, start, end, probe);
+            MappedPageGuard.requireReadable(data, start, end, probe);
         }
     }
 
@@ -956,7 +939,8 @@ public final class FrameReader {
             int from = (int) (offset - frame);
             return Arrays.equals(array, from, from + lengthBytes, bytes, 0, lengthBytes);
         }
-        // A bulk comparison in place would crash the JVM on an unreadable page; see MappedPages.
+        // A bulk comparison in place would crash the JVM on an unreadable page; see
+        // MappedPageGuard.
         if (compared.length < Math.min(lengthBytes, COMPARED_BYTES)) {
             compared = new byte[Math.min(lengthBytes, COMPARED_BYTES)];
         }
@@ -969,16 +953,5 @@ public final class FrameReader {
             done += length;
         }
         return true;
-    }
-
-    /**
-     * @deprecated Create a new reader for each segment.
-     */
-    @Deprecated
-    public void wrap(SegmentId newSegment, String newFile, MemorySegment newData) {
-        segment = newSegment;
-        file = newFile;
-        hasImplicitZeros = false;
-        wrapPart(newData, 0);
     }
 }

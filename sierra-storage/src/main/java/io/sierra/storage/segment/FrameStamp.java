@@ -1,7 +1,8 @@
 package io.sierra.storage.segment;
 
 /**
- * The header fields that are specific to one stored copy of a frame, and not to its log entry.
+ * The header fields of a frame (a log entry as stored in a segment file) that depend on where and
+ * when it was written, and so differ between replicas.
  *
  * @param fileOffset offset at which the frame starts; a multiple of 8
  * @param durableEnd exclusive file offset up to which the segment is known to be durable

@@ -1,6 +1,6 @@
 package io.sierra.storage.segment;
 
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ public final class FrameWalk implements AutoCloseable {
         COPY
     }
 
-    private final FrameSearch search;
+    private final ValidFrameFinder search;
     private final FrameReader frame;
     private final FileKind fileKind;
     private final long dataEnd;
@@ -39,12 +39,12 @@ public final class FrameWalk implements AutoCloseable {
     /** Exclusive end of the last frame if it was a log entry; otherwise -1. */
     private long entryEnd = -1;
 
-    private @Nullable DamagedRange damage;
+    private @Nullable CorruptRange damage;
     private boolean hasEnded;
     private boolean hasTornTail;
     private boolean hasLostItsEnd;
 
-    private FrameWalk(FrameSearch search, FileKind fileKind, long dataEnd) {
+    private FrameWalk(ValidFrameFinder search, FileKind fileKind, long dataEnd) {
         this.search = search;
         this.frame = search.frame();
         this.fileKind = fileKind;
@@ -56,17 +56,17 @@ public final class FrameWalk implements AutoCloseable {
      *
      * @param dataEnd exclusive; {@link #UNKNOWN_END} to continue until only zeros remain
      */
-    public static FrameWalk upTo(FrameSearch search, long dataEnd) {
+    public static FrameWalk upTo(ValidFrameFinder search, long dataEnd) {
         return new FrameWalk(search, FileKind.SEALED, dataEnd);
     }
 
     /** Creates a walk over a bucket's newest segment, which may end in a torn write. */
-    public static FrameWalk ofNewest(FrameSearch search) {
+    public static FrameWalk ofNewest(ValidFrameFinder search) {
         return new FrameWalk(search, FileKind.NEWEST, UNKNOWN_END);
     }
 
     /** Creates a walk over a copy of any segment, which may be incomplete. */
-    public static FrameWalk ofCopy(FrameSearch search) {
+    public static FrameWalk ofCopy(ValidFrameFinder search) {
         return new FrameWalk(search, FileKind.COPY, UNKNOWN_END);
     }
 
@@ -166,8 +166,8 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     /**
-     * Returns true if the file was truncated right after an entry ({@link
-     * FrameReader#isEntryAtEndOf}), or within the next frame's checksums, which may start with 0.
+     * Returns true if the file was truncated right after an entry (see {@link FrameReader#cutOff}),
+     * or within the next frame's checksums, which may start with 0.
      */
     private boolean endsWithEntry() throws IOException {
         return fileKind == FileKind.NEWEST
@@ -189,9 +189,9 @@ public final class FrameWalk implements AutoCloseable {
     private boolean reportCorruption(long end) throws IOException {
         CorruptSegmentException problem =
                 endsWithEntry() ? frame.cutOff(offset) : search.problemAt(offset, end);
-        DamagedRange.Header header =
+        CorruptRange.Header header =
                 search.look(offset) == Verdict.DAMAGED_BODY
-                        ? new DamagedRange.Header(
+                        ? new CorruptRange.Header(
                                 frame.kind(),
                                 frame.partitionId(),
                                 frame.lastLogIndex(),
@@ -199,7 +199,7 @@ public final class FrameWalk implements AutoCloseable {
                                 frame.endSequence())
                         : null;
         damage =
-                new DamagedRange(
+                new CorruptRange(
                         frame.segment().segmentNumber(),
                         offset,
                         end,
@@ -215,7 +215,7 @@ public final class FrameWalk implements AutoCloseable {
     }
 
     /** Returns the corrupt range that the last step found, or null if it found a valid frame. */
-    public @Nullable DamagedRange damage() {
+    public @Nullable CorruptRange damage() {
         return damage;
     }
 
@@ -234,7 +234,7 @@ public final class FrameWalk implements AutoCloseable {
         return hasLostItsEnd;
     }
 
-    public FrameSearch search() {
+    public ValidFrameFinder search() {
         return search;
     }
 

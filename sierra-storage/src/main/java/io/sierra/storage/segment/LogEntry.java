@@ -24,39 +24,14 @@ public record LogEntry(
         int salt) {
     private static final PartitionKey NO_KEY = new PartitionKey(0, 0);
 
-    /** Creates an entry without a salt, for contents that never need to be erased. */
-    public LogEntry(
-            FrameKind kind,
-            int partitionId,
-            int eventCount,
-            long logIndex,
-            long term,
-            long firstSequence,
-            int chain,
-            long transactionIdMostSignificantBits,
-            long transactionIdLeastSignificantBits,
-            PartitionKey partitionKey) {
-        this(
-                kind,
-                partitionId,
-                eventCount,
-                logIndex,
-                term,
-                firstSequence,
-                chain,
-                transactionIdMostSignificantBits,
-                transactionIdLeastSignificantBits,
-                partitionKey,
-                /* salt= */ 0);
-    }
-
     /** Returns the header fields for a frame that is not a log entry. */
     static LogEntry none(FrameKind kind) {
-        return new LogEntry(kind, 0, 0, 0, 0, 0, 0, 0, 0, NO_KEY);
+        return new LogEntry(kind, 0, 0, 0, 0, 0, 0, 0, 0, NO_KEY, /* salt= */ 0);
     }
 
     /** Returns the header fields for a checkpoint frame. */
     static LogEntry checkpoint(long carriedBytes) {
-        return new LogEntry(FrameKind.CHECKPOINT, 0, 0, 0, 0, 0, 0, carriedBytes, 0, NO_KEY);
+        return new LogEntry(
+                FrameKind.CHECKPOINT, 0, 0, 0, 0, 0, 0, carriedBytes, 0, NO_KEY, /* salt= */ 0);
     }
 }

@@ -1,8 +1,7 @@
 package io.sierra.storage.segment;
 
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.io.FrameLayout;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -87,7 +86,6 @@ public record LostEntries(
     }
 
     /** Returns this range with another end. */
-    @Internal
     public LostEntries upTo(long newLastLogIndex, long newEndSequence, int newDigest) {
         return new LostEntries(
                 partitionId,
@@ -102,7 +100,6 @@ public record LostEntries(
     }
 
     /** Returns true if no entry followed the loss, so that the repair had to guess its end. */
-    @Internal
     public boolean hasGuessedEnd() {
         return digest == chain;
     }
@@ -138,7 +135,8 @@ public record LostEntries(
                 chain,
                 lastLogIndex,
                 endSequence,
-                new PartitionKey(digest & INT_MASK, 0));
+                new PartitionKey(digest & INT_MASK, 0),
+                /* salt= */ 0);
     }
 
     void encodeBody(ByteBuffer buffer) {

@@ -7,8 +7,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The durable state of a replica, apart from its log. A {@link FrameKind#REPLICAS} frame is written
- * for each new promise, and at the start of each segment for all replicated partitions.
+ * The consensus state that a replica stores apart from its log: its promised term, its
+ * configuration and its commit position. A {@link FrameKind#REPLICAS} frame is written for each
+ * newly promised term, and at the start of each segment for all replicated partitions.
  *
  * @param promised the promised term; the replica rejects leaders of earlier terms
  * @param configurationIndex log index of {@code configuration}; 0 if the frame has none
@@ -76,22 +77,5 @@ public record ReplicaState(
             states.replaceAll(state -> state.withWatermark(buffer.getLong()));
         }
         return states;
-    }
-
-    /**
-     * @deprecated Use the canonical constructor, with a watermark of 0.
-     */
-    @Deprecated
-    public ReplicaState(
-            int partitionId, long promised, long configurationIndex, byte[] configuration) {
-        this(partitionId, promised, configurationIndex, configuration, /* watermark= */ 0);
-    }
-
-    /**
-     * @deprecated Use the canonical constructor.
-     */
-    @Deprecated
-    public static ReplicaState promise(int partitionId, long promised) {
-        return new ReplicaState(partitionId, promised, 0, NO_CONFIGURATION, /* watermark= */ 0);
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
 import java.util.UUID;
 
 /**
@@ -64,7 +63,6 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
     }
 
     /** Returns the number of the first segment whose data file a path or message names, or -1. */
-    @Internal
     public static int numberInText(String text) {
         int end = text.indexOf("data.evts") - 1;
         return end < SEGMENT_DIGITS ? -1 : numberOf(text.substring(end - SEGMENT_DIGITS, end));
@@ -86,7 +84,6 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
     }
 
     /** Returns the checksum seed, which makes bytes from another segment fail verification. */
-    @Internal
     public long checksumSeed() {
         return (((long) bucketId << Integer.SIZE) | segmentNumber) ^ storeSalt;
     }

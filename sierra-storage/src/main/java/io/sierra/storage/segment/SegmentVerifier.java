@@ -1,10 +1,9 @@
 package io.sierra.storage.segment;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
-import io.sierra.storage.io.PackedFile;
+import io.sierra.storage.io.PackedSegmentFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 
 /** Verifies the header and the frames of a segment file. */
-@Internal
 public final class SegmentVerifier {
     /** Maximum number of corrupt ranges reported for one file. */
     private static final int MAX_REPORTED_PROBLEMS = 20;
@@ -26,7 +24,7 @@ public final class SegmentVerifier {
         List<String> damages = new ArrayList<>();
         checkHeader(device, path, segment, name).ifPresent(damages::add);
         checkFrames(
-                new FrameSearch(segment, name, new FileWindow(open(device, path))),
+                new ValidFrameFinder(segment, name, new FileWindow(open(device, path))),
                 lengthBytes,
                 damages);
         return damages;
@@ -41,17 +39,18 @@ public final class SegmentVerifier {
         List<String> damages = new ArrayList<>();
         checkHeader(device, path, segment, path).ifPresent(damages::add);
         checkFrames(
-                new FrameSearch(segment, path, new FileWindow(device.openUncachedForReading(path))),
+                new ValidFrameFinder(
+                        segment, path, new FileWindow(device.openUncachedForReading(path))),
                 lengthBytes,
                 damages);
         return damages;
     }
 
-    private static void checkFrames(FrameSearch search, long lengthBytes, List<String> damages)
+    private static void checkFrames(ValidFrameFinder search, long lengthBytes, List<String> damages)
             throws IOException {
         try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
             while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
-                DamagedRange damage = frames.damage();
+                CorruptRange damage = frames.damage();
                 if (damage != null) {
                     damages.add(damage.problem());
                 }
@@ -61,7 +60,7 @@ public final class SegmentVerifier {
 
     /** Opens a segment file that may be packed even though it has a temporary name. */
     private static DeviceFile open(Device device, String path) throws IOException {
-        return PackedFile.of(device.openForReading(path));
+        return PackedSegmentFile.of(device.openForReading(path));
     }
 
     private static Optional<String> checkHeader(

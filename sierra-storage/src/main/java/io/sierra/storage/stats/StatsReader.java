@@ -1,20 +1,19 @@
 package io.sierra.storage.stats;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.Features;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.index.IndexWalk;
-import io.sierra.storage.index.StreamCounts;
+import io.sierra.storage.index.IndexScanProgress;
+import io.sierra.storage.index.StreamEventCountReader;
+import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import io.sierra.storage.stats.StoreStats.BucketStats;
 import io.sierra.storage.stats.StoreStats.PartitionStats;
 import io.sierra.storage.stats.StoreStats.StreamStats;
@@ -37,7 +36,6 @@ public final class StatsReader {
 
     private final StoreFiles store;
     private final int largest;
-    private final boolean isVisibleOnly;
     private final LongConsumer readBytes;
     private final List<BucketStats> buckets = new ArrayList<>();
     private final List<PartitionStats> partitions = new ArrayList<>();
@@ -45,9 +43,7 @@ public final class StatsReader {
 
     private record StreamCount(long keyHigh, long keyLow, long events, int segment, long version) {}
 
-    private StatsReader(
-            StoreFiles store, int largest, LongConsumer readBytes, boolean isVisibleOnly) {
-        this.isVisibleOnly = isVisibleOnly;
+    private StatsReader(StoreFiles store, int largest, LongConsumer readBytes) {
         this.store = store;
         this.largest = largest;
         this.readBytes = readBytes;
@@ -55,7 +51,7 @@ public final class StatsReader {
 
     /** Estimates how many bytes {@link #read} will read. */
     public static long plannedBytes(StoreFiles store) throws IOException {
-        StatsReader reader = new StatsReader(store, 0, _ -> {}, /* isVisibleOnly= */ false);
+        StatsReader reader = new StatsReader(store, 0, _ -> {});
         long bytes = 0;
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             List<SegmentFile> segments = reader.segments(bucketId);
@@ -66,7 +62,8 @@ public final class StatsReader {
     }
 
     /**
-     * Collects the statistics of a store, which a server may have open.
+     * Collects the statistics of a store, which a server may have open. Events and streams are
+     * counted as {@code ECOUNT} counts them.
      *
      * @param largest how many of the largest streams to list, 0 or more
      * @param readBytes progress callback; receives the bytes read since its previous call
@@ -74,14 +71,7 @@ public final class StatsReader {
      */
     public static StoreStats read(StoreFiles store, int largest, LongConsumer readBytes)
             throws IOException {
-        return new StatsReader(store, largest, readBytes, /* isVisibleOnly= */ false).readAll();
-    }
-
-    /** Like {@link #read}, but counts as {@code ECOUNT} does, instead of counting sequences. */
-    @Internal
-    public static StoreStats readVisible(StoreFiles store, int largest, LongConsumer readBytes)
-            throws IOException {
-        return new StatsReader(store, largest, readBytes, /* isVisibleOnly= */ true).readAll();
+        return new StatsReader(store, largest, readBytes).readAll();
     }
 
     private StoreStats readAll() throws IOException {
@@ -114,24 +104,20 @@ public final class StatsReader {
     private void readBucket(int bucketId) throws IOException {
         List<SegmentFile> segments = segments(bucketId);
         int sealed = Math.max(0, segments.size() - 1);
-        try (StreamCounts counts =
-                new StreamCounts(store.device(), SegmentId.bucketDirectory(bucketId), sealed)) {
+        try (StreamEventCountReader counts =
+                new StreamEventCountReader(
+                        store.device(), SegmentId.bucketDirectory(bucketId), sealed)) {
             LogEnd end = LogEnd.of(0, List.of());
             if (!segments.isEmpty()) {
                 requireNewest(segments.getLast());
-                end =
-                        LogEnd.scan(
-                                store.scan(segments.getLast(), false, readBytes),
-                                counts.openSegment());
+                end = LogEnd.scan(store.walk(segments.getLast(), readBytes), counts.openSegment());
             }
             long streamCount = countStreams(bucketId, counts, streamIndexBytes(bucketId, segments));
             Map<Integer, Long> events = new HashMap<>();
             end.positions().forEach(p -> events.put(p.partitionId(), p.nextSequence()));
-            if (isVisibleOnly) {
-                VisibleEvents visible = new VisibleEvents(store, bucketId, segments);
-                events.replaceAll(visible::of);
-                streamCount = Math.max(0, streamCount - visible.hiddenStreams());
-            }
+            VisibleEventCounter visible = new VisibleEventCounter(store, bucketId, segments);
+            events.replaceAll(visible::of);
+            streamCount = Math.max(0, streamCount - visible.hiddenStreams());
             addPartitions(bucketId, events);
             List<Long> archived = archivedLengths(segments);
             buckets.add(
@@ -154,12 +140,12 @@ public final class StatsReader {
     }
 
     /** Counts the streams of a bucket, and keeps the largest. */
-    private long countStreams(int bucketId, StreamCounts counts, long indexBytes)
+    private long countStreams(int bucketId, StreamEventCountReader counts, long indexBytes)
             throws IOException {
         long[] streamCount = {0};
         PriorityQueue<StreamCount> top =
                 new PriorityQueue<>(Comparator.comparingLong(StreamCount::events));
-        IndexWalk walk = new IndexWalk(indexBytes, readBytes);
+        IndexScanProgress walk = new IndexScanProgress(indexBytes, readBytes);
         counts.forEach((high, low, events, segment, version) -> {
             walk.moveTo(high);
             streamCount[0]++;
@@ -169,7 +155,8 @@ public final class StatsReader {
         for (StreamCount counted : top) {
             StreamStats stream = named(counts, bucketId, counted);
             // Indexes also have keys of streams whose events have all expired.
-            if (stream.partitionId() >= 0 || !store.meta().features().contains(Features.EXPIRED)) {
+            if (stream.partitionId() >= 0
+                    || !store.meta().features().contains(FormatFeatures.EXPIRED)) {
                 streams.add(stream);
             }
         }
@@ -185,7 +172,7 @@ public final class StatsReader {
         }
     }
 
-    private StreamStats named(StreamCounts counts, int bucketId, StreamCount counted)
+    private StreamStats named(StreamEventCountReader counts, int bucketId, StreamCount counted)
             throws IOException {
         String unknown = "?%016x%016x".formatted(counted.keyHigh(), counted.keyLow());
         var offset =
@@ -195,8 +182,8 @@ public final class StatsReader {
             return new StreamStats(unknown, -1, counted.events());
         }
         SegmentId segment = store.segment(bucketId, counted.segment());
-        try (FrameSearch search =
-                new FrameSearch(segment, store.device().openForReading(segment.dataFile()))) {
+        try (ValidFrameFinder search =
+                new ValidFrameFinder(segment, store.device().openForReading(segment.dataFile()))) {
             FrameReader frame = search.frame();
             boolean isValid = search.look(offset.get()) == Verdict.VALID;
             while (isValid && frame.nextEvent()) {

@@ -1,7 +1,7 @@
 package io.sierra.storage.stats;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.sierra.storage.MetaFile;
+import io.sierra.storage.meta.StoreMetadata;
 import java.util.List;
 
 /**
@@ -10,7 +10,7 @@ import java.util.List;
  * @param largestStreams by number of events, the largest first
  */
 public record StoreStats(
-        @JsonProperty("store") MetaFile store,
+        @JsonProperty("store") StoreMetadata store,
         @JsonProperty("buckets") List<BucketStats> buckets,
         @JsonProperty("partitions") List<PartitionStats> partitions,
         @JsonProperty("largest_streams") List<StreamStats> largestStreams) {
@@ -40,34 +40,7 @@ public record StoreStats(
             @JsonProperty("spare_bytes") long spareBytes,
             @JsonProperty("segments_without_index") List<Integer> segmentsWithoutIndex,
             @JsonProperty("archived_segments") int archivedSegments,
-            @JsonProperty("archived_bytes") long archivedBytes) {
-        /** Creates the statistics of a bucket without archived segments. */
-        public BucketStats(
-                int bucketId,
-                int segments,
-                long events,
-                long streams,
-                long dataBytes,
-                long fileBytes,
-                long indexBytes,
-                long runBytes,
-                long spareBytes,
-                List<Integer> segmentsWithoutIndex) {
-            this(
-                    bucketId,
-                    segments,
-                    events,
-                    streams,
-                    dataBytes,
-                    fileBytes,
-                    indexBytes,
-                    runBytes,
-                    spareBytes,
-                    segmentsWithoutIndex,
-                    0,
-                    0);
-        }
-    }
+            @JsonProperty("archived_bytes") long archivedBytes) {}
 
     /**
      * Statistics of one partition.

@@ -3,18 +3,17 @@ package io.sierra.storage.agent;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
-import io.sierra.storage.deadline.internal.DeadlineClock;
-import io.sierra.storage.deadline.internal.DeadlineOptions;
-import io.sierra.storage.deadline.internal.DeadlineService;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.concurrent.TimeSlice;
+import io.sierra.storage.deadline.DeadlineClock;
+import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Instant;
@@ -53,18 +52,17 @@ final class BucketAgentDeadlineTest {
         store = EventStore.open(device, TestOptions.smallSegments(1, 1));
         deadlines =
                 new DeadlineService(
-                        List.of(store.buckets().getFirst().deadlines()),
+                        List.of(store.engine().buckets().getFirst().deadlines()),
                         store.partitioning(),
-                        store.reader(),
+                        store.engine().reader(),
                         device,
                         DeadlineOptions.DEFAULT.withClock(clock),
                         DeadlineClock.Peers.NONE,
-                        /* isClusterUpgraded= */ () -> true,
-                        store.readCacheBudget());
+                        store.engine().readCacheBudget());
         agent =
                 new BucketAgent(
                         store.partitioning(),
-                        store.buckets(),
+                        store.engine().buckets(),
                         new BucketAgent.Options(SyncPolicy.ALWAYS, 0, /* isEmbedded= */ false),
                         clock,
                         _ -> {},

@@ -10,7 +10,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -51,7 +50,7 @@ final class BucketAgentFullDiskTest {
             BucketAgent agent =
                     new BucketAgent(
                             store.partitioning(),
-                            store.buckets(),
+                            store.engine().buckets(),
                             new BucketAgent.Options(SyncPolicy.ALWAYS, 0, /* isEmbedded= */ false),
                             InstantSource.system(),
                             _ -> {},
@@ -62,7 +61,7 @@ final class BucketAgentFullDiskTest {
             isFull = true;
             append(agent);
             append(agent);
-            assertThat(store.reader().watermark(0)).isEqualTo(1);
+            assertThat(store.engine().reader().watermark(0)).isEqualTo(1);
             isFull = false;
             append(agent);
 
@@ -74,7 +73,7 @@ final class BucketAgentFullDiskTest {
                     .isInstanceOfSatisfying(
                             AppendResult.Appended.class,
                             appended -> assertThat(appended.firstPartitionSequence()).isEqualTo(2));
-            assertThat(store.reader().watermark(0)).isEqualTo(3);
+            assertThat(store.engine().reader().watermark(0)).isEqualTo(3);
         }
     }
 

@@ -11,11 +11,10 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
-import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.internal.TimeSlice;
+import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.bucket.BackPressureCounts.Cause;
+import io.sierra.storage.concurrent.TimeSlice;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
@@ -92,12 +91,12 @@ final class BucketAgentTest {
                 /* times= */ 1000,
                 () -> {
                     if (Thread.currentThread().equals(writer)) {
-                        visibleAtSync.add(store.bucket(0).watermark(0).end());
+                        visibleAtSync.add(store.engine().bucket(0).watermark(0).end());
                     }
                 });
         append(agent, start);
         assertThat(visibleAtSync).containsOnly(1L);
-        assertThat(store.bucket(0).watermark(0).end()).isEqualTo(2);
+        assertThat(store.engine().bucket(0).watermark(0).end()).isEqualTo(2);
     }
 
     @Test
@@ -146,7 +145,7 @@ final class BucketAgentTest {
         append(agent, start);
         Files.move(directory.resolve("buckets"), directory.resolve("elsewhere"));
         agent.doWork(start + TimeUnit.SECONDS.toNanos(1));
-        assertThat(store.bucket(0).failure())
+        assertThat(store.engine().bucket(0).failure())
                 .contains("data.evts was deleted, replaced or unmounted");
         assertThat(store.append(event())).isInstanceOf(AppendResult.Refused.class);
     }
@@ -221,7 +220,7 @@ final class BucketAgentTest {
         for (int i = 0; i < BucketAgent.MAILBOX_CAPACITY; i++) {
             offer(agent, sink);
         }
-        BackPressureCounts counts = store.buckets().getFirst().backPressure();
+        BackPressureCounts counts = store.engine().buckets().getFirst().backPressure();
         assertThat(counts.get(Cause.WRITER_QUEUE)).isZero();
         PartitionKey key = event().streamId().defaultPartitionKey();
         AppendRequest request = new AppendRequest(key, List.of(event()), List.of(), sink) {};
@@ -236,7 +235,7 @@ final class BucketAgentTest {
         BucketAgent agent =
                 new BucketAgent(
                         store.partitioning(),
-                        store.buckets(),
+                        store.engine().buckets(),
                         new BucketAgent.Options(policy, INTERVAL, /* isEmbedded= */ false),
                         InstantSource.system(),
                         _ -> {},
@@ -271,6 +270,6 @@ final class BucketAgentTest {
     }
 
     private long syncs() {
-        return store.bucket(0).status().syncs();
+        return store.engine().bucket(0).status().syncs();
     }
 }

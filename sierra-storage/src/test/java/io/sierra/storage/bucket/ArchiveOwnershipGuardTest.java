@@ -3,8 +3,6 @@ package io.sierra.storage.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
-import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -41,7 +39,7 @@ final class ArchiveOwnershipGuardTest {
             restore("restored", cold);
             Path started = Files.move(home.resolve("restored"), home.resolve("started"));
             try (Device store = FileDevice.open(started)) {
-                UnstartedOwnerMark.onStart(store);
+                ArchiveOwnershipTransferMarker.onStart(store);
             }
 
             Path later = Files.move(started, home.resolve("later"));
@@ -84,7 +82,7 @@ final class ArchiveOwnershipGuardTest {
     private void restore(String directory, Device cold) throws IOException {
         require(directory, cold);
         try (Device store = FileDevice.open(home.resolve(directory))) {
-            UnstartedOwnerMark.create(store, cold);
+            ArchiveOwnershipTransferMarker.create(store, cold);
         }
     }
 

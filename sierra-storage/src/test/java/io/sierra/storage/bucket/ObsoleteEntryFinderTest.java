@@ -9,9 +9,9 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.log.LogWalk;
-import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -34,12 +34,14 @@ final class ObsoleteEntryFinderTest {
             for (int i = 0; i < 100; i++) {
                 store.append(event);
             }
-            SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
+            SegmentId segment =
+                    new SegmentId(0, 0, SegmentId.saltOf(store.engine().meta().storeId()));
             ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
 
             try (FrameWalk frames =
                     FrameWalk.ofNewest(
-                            new FrameSearch(segment, disk.openForReading(segment.dataFile())))) {
+                            new ValidFrameFinder(
+                                    segment, disk.openForReading(segment.dataFile())))) {
                 new LogWalk(List.of(0), entries).read(frames);
             }
 

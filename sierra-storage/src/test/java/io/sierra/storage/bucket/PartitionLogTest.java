@@ -3,18 +3,18 @@ package io.sierra.storage.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.log.UncommittedEntry;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class PartitionLogTest {
     private final PartitionLog log = new PartitionLog(0, _ -> {});
-    private final List<UnconfirmedEntry> confirmed = new ArrayList<>();
+    private final List<UncommittedEntry> confirmed = new ArrayList<>();
 
     /** Returns an entry with one event that follows the log's last entry. */
-    private UnconfirmedEntry next(long term) {
-        return UnconfirmedEntry.of(
+    private UncommittedEntry next(long term) {
+        return UncommittedEntry.of(
                 log.lastLogIndex() + 1,
                 term,
                 log.nextSequence(),
@@ -22,19 +22,19 @@ final class PartitionLogTest {
                 0,
                 64,
                 100,
-                UnconfirmedEntry.roomForEvents(1),
+                UncommittedEntry.roomForEvents(1),
                 /* erasure= */ null);
     }
 
-    private UnconfirmedEntry append(long term, int digest) {
-        UnconfirmedEntry entry = next(term);
+    private UncommittedEntry append(long term, int digest) {
+        UncommittedEntry entry = next(term);
         log.append(entry, digest);
         return entry;
     }
 
     @Test
     void dropFrom_uncommittedIndex_dropsThatEntryAndAllLater() {
-        UnconfirmedEntry kept = append(1, 11);
+        UncommittedEntry kept = append(1, 11);
         append(1, 12);
         append(1, 13);
         log.dropFrom(2);
@@ -42,7 +42,7 @@ final class PartitionLogTest {
         assertThat(log.nextSequence()).isEqualTo(1);
         assertThat(log.digest()).isEqualTo(11);
 
-        UnconfirmedEntry newer = append(2, 22);
+        UncommittedEntry newer = append(2, 22);
         log.confirmUpTo(2, confirmed::add);
         assertThat(confirmed).containsExactly(kept, newer);
         assertThat(log.watermark().end()).isEqualTo(2);

@@ -3,12 +3,12 @@ package io.sierra.storage.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.Features;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.resources.TombstoneHeapBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -21,21 +21,24 @@ final class PendingTombstonesTest {
     private static final long BUDGET_BYTES = 1_000_000;
     private static final long NOW = 1_700_000_000_000L;
 
-    private final Erasures hidden = new Erasures();
-    private final TombstoneBudget budget = new TombstoneBudget(/* buckets= */ 2, BUDGET_BYTES);
-    private final ExcessTombstones excess =
-            new ExcessTombstones(new MemoryDevice(), /* bucketId= */ 0, budget.bytesPerBucket());
+    private final TombstoneSet hidden = new TombstoneSet();
+    private final TombstoneHeapBudget budget =
+            new TombstoneHeapBudget(/* buckets= */ 2, BUDGET_BYTES, _ -> {});
+    private final TombstoneOverflowQueue excess =
+            new TombstoneOverflowQueue(
+                    new MemoryDevice(), /* bucketId= */ 0, budget.bytesPerBucket());
     private PendingTombstones waiting = within(budget);
     private long numbers;
 
-    private PendingTombstones within(TombstoneBudget heap) {
-        return new PendingTombstones(hidden, new Erasures(), excess, HOUR, heap, /* bucketId= */ 0);
+    private PendingTombstones within(TombstoneHeapBudget heap) {
+        return new PendingTombstones(
+                hidden, new TombstoneSet(), excess, HOUR, heap, /* bucketId= */ 0);
     }
 
-    private Erasure trim(long givenMillis) {
+    private Tombstone trim(long givenMillis) {
         long number = numbers++;
-        Erasure tombstone =
-                new Erasure(
+        Tombstone tombstone =
+                new Tombstone(
                         0,
                         number,
                         0,
@@ -50,10 +53,10 @@ final class PendingTombstonesTest {
         return tombstone;
     }
 
-    private List<Erasure> runBatch(long nowMillis) {
+    private List<Tombstone> runBatch(long nowMillis) {
         assertThat(waiting.hasDue(nowMillis, HOUR, /* isUrgent= */ false)).isTrue();
         waiting.onDurable();
-        List<Erasure> batch = waiting.nextBatch(nowMillis, /* isUrgent= */ false);
+        List<Tombstone> batch = waiting.nextBatch(nowMillis, /* isUrgent= */ false);
         waiting.onBegin(/* hasExpiries= */ true, nowMillis);
         waiting.onEnd(batch, Map.of(), nowMillis);
         return batch;
@@ -65,10 +68,10 @@ final class PendingTombstonesTest {
 
         trimWhile(() -> !waiting.shouldPauseRetention());
         assertThat(numbers).isBetween(300L, 400L);
-        assertThat(waiting.hasSpace(Features.EXPIRED)).isTrue();
-        trimWhile(() -> waiting.hasSpace(Features.EXPIRED));
-        assertThat(waiting.hasSpace(Features.ERASURES)).isTrue();
-        trimWhile(() -> waiting.hasSpace(Features.ERASURES));
+        assertThat(waiting.hasSpace(FormatFeatures.EXPIRED)).isTrue();
+        trimWhile(() -> waiting.hasSpace(FormatFeatures.EXPIRED));
+        assertThat(waiting.hasSpace(FormatFeatures.ERASURES)).isTrue();
+        trimWhile(() -> waiting.hasSpace(FormatFeatures.ERASURES));
         assertThat(numbers).isBetween(750L, 850L);
 
         runBatch(NOW);
@@ -80,7 +83,7 @@ final class PendingTombstonesTest {
     void budgetThatAnotherBucketHasFilled_stillAllowsAFewTombstones() {
         budget.set(/* bucketId= */ 1, BUDGET_BYTES);
 
-        trimWhile(() -> waiting.hasSpace(Features.ERASURES));
+        trimWhile(() -> waiting.hasSpace(FormatFeatures.ERASURES));
 
         assertThat(numbers).isEqualTo(100);
     }
@@ -94,7 +97,7 @@ final class PendingTombstonesTest {
     @Test
     void fewExpiries_areCompactedAtMostOncePerEraseDelay() {
         trim(NOW - HOUR);
-        Erasure later = trim(NOW - HOUR / 2);
+        Tombstone later = trim(NOW - HOUR / 2);
         assertThat(runBatch(NOW)).hasSize(1);
 
         assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
@@ -134,7 +137,7 @@ final class PendingTombstonesTest {
     /** A replica that catches up receives every tombstone ever written, without any limit. */
     @Test
     void manyOverdueExpiries_startCompactionImmediately() {
-        waiting = within(new TombstoneBudget(/* buckets= */ 1, 100 * BUDGET_BYTES));
+        waiting = within(new TombstoneHeapBudget(/* buckets= */ 1, 100 * BUDGET_BYTES, _ -> {}));
         trim(NOW - HOUR);
         runBatch(NOW);
         for (int i = 0; i < 20_000; i++) {
@@ -151,7 +154,7 @@ final class PendingTombstonesTest {
     void slowCompaction_isReportedAsLateWhenMoreExpiriesAreDue() {
         trim(NOW - HOUR);
         waiting.onDurable();
-        List<Erasure> batch = waiting.nextBatch(NOW, /* isUrgent= */ false);
+        List<Tombstone> batch = waiting.nextBatch(NOW, /* isUrgent= */ false);
         waiting.onBegin(/* hasExpiries= */ true, NOW);
         assertThat(waiting.isLate(NOW + 2 * HOUR)).isFalse();
 
@@ -165,7 +168,7 @@ final class PendingTombstonesTest {
 
     @Test
     void expiryWithAFutureTimestamp_isDueAfterTheNormalDelay() {
-        Erasure ahead = trim(NOW + 1_000 * HOUR);
+        Tombstone ahead = trim(NOW + 1_000 * HOUR);
 
         assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
         assertThat(runBatch(NOW + HOUR)).containsExactly(ahead);

@@ -38,7 +38,8 @@ final class SpareSegmentPreparationTest {
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
         device.createDirectories(SegmentId.bucketDirectory(0));
         try (ExecutorService background = Executors.newSingleThreadExecutor();
-                SpareSegment spare = new SpareSegment(device, 0, SIZE_BYTES, background)) {
+                PreallocatedSegmentFile spare =
+                        new PreallocatedSegmentFile(device, 0, SIZE_BYTES, background)) {
             try (DiskOperationPause sync = device.faults().pauseNext(Operation.SYNC)) {
                 prepareAll(spare);
                 sync.awaitReached();
@@ -57,8 +58,9 @@ final class SpareSegmentPreparationTest {
     void prepare_afterAnUnexpectedException_isRetriedForTheNextSegment() throws Exception {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(SegmentId.bucketDirectory(0));
-        try (SpareSegment spare =
-                new SpareSegment(memory, 0, SIZE_BYTES, new FailOnceExecutor()::execute)) {
+        try (PreallocatedSegmentFile spare =
+                new PreallocatedSegmentFile(
+                        memory, 0, SIZE_BYTES, new FailOnceExecutor()::execute)) {
             prepareAll(spare);
             assertThat(spare.isReady()).isFalse();
             spare.retry();
@@ -74,13 +76,14 @@ final class SpareSegmentPreparationTest {
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         try (FileDevice device = FileDevice.open(directory);
                 MappingCache mappings = new MappingCache(device, 1);
-                SpareSegment spare = new SpareSegment(device, 0, SIZE_BYTES, Runnable::run)) {
+                PreallocatedSegmentFile spare =
+                        new PreallocatedSegmentFile(device, 0, SIZE_BYTES, Runnable::run)) {
             device.createDirectories(SegmentId.bucketDirectory(0));
             spare.setSkipsZeros(true);
             prepareAll(spare);
             assertThat(spare.giveTo(TARGET)).isEqualTo(SIZE_BYTES);
             var allocator =
-                    new SegmentAllocator(
+                    new SegmentPreallocator(
                             device, mappings, TARGET, SIZE_BYTES, SIZE_BYTES, Runnable::run);
             try (SegmentWriter writer =
                     new SegmentWriter(
@@ -115,7 +118,7 @@ final class SpareSegmentPreparationTest {
     }
 
     /** Requests the whole spare file, as if the open segment were full. */
-    private static void prepareAll(SpareSegment spare) {
+    private static void prepareAll(PreallocatedSegmentFile spare) {
         spare.prepare(SIZE_BYTES, 0);
         spare.prepare(SIZE_BYTES, SIZE_BYTES);
     }
@@ -125,7 +128,8 @@ final class SpareSegmentPreparationTest {
     void prepare_fillsTheFileGraduallyAsTheOpenSegmentGrows() throws Exception {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(SegmentId.bucketDirectory(0));
-        try (SpareSegment spare = new SpareSegment(memory, 0, SIZE_BYTES, Runnable::run)) {
+        try (PreallocatedSegmentFile spare =
+                new PreallocatedSegmentFile(memory, 0, SIZE_BYTES, Runnable::run)) {
             long addedBefore = 10 << 20;
             long lastLength = 0;
             for (int added = 0; added <= SIZE_BYTES / 16; added += 32 << 10) {

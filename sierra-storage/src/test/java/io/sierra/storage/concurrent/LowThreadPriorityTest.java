@@ -17,7 +17,7 @@ final class LowThreadPriorityTest {
         int before = niceness();
         FutureTask<Integer> other =
                 new FutureTask<>(() -> {
-                    LowPriority.takeForThisThread();
+                    ThreadPriorityLowerer.takeForThisThread();
                     return niceness();
                 });
 

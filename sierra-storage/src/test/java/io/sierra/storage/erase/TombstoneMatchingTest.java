@@ -14,15 +14,16 @@ final class TombstoneMatchingTest {
     private static final StreamId STREAM = StreamId.of("order-7");
     private static final int MANY = 60_000;
 
-    private static Erasure erasure(int partitionId, long number, long first, long last) {
-        return new Erasure(partitionId, number, 0, 0, STREAM, first, last, first, last);
+    private static Tombstone erasure(int partitionId, long number, long first, long last) {
+        return new Tombstone(
+                partitionId, number, 0, 0, STREAM, first, last, first, last, /* expiry= */ null);
     }
 
     /** The bucket thread adds and removes tombstones between appends, so both must be fast. */
     @Test
     @Timeout(value = 10, unit = TimeUnit.SECONDS)
     void manyTombstonesForOneStream_areAddedAndRemovedQuickly() {
-        Erasures erasures = new Erasures();
+        TombstoneSet erasures = new TombstoneSet();
         for (int i = 0; i < MANY; i++) {
             assertThat(erasures.add(erasure(0, i, i, i))).isTrue();
         }
@@ -38,7 +39,7 @@ final class TombstoneMatchingTest {
         Random random = new Random(1);
         for (int round = 0; round < 200; round++) {
             TombstonesByStream erasures = new TombstonesByStream();
-            List<Erasure> all = new ArrayList<>();
+            List<Tombstone> all = new ArrayList<>();
             for (int i = random.nextInt(24); i >= 0; i--) {
                 long first = random.nextInt(40);
                 long last = first + random.nextInt(random.nextBoolean() ? 1 : 30);

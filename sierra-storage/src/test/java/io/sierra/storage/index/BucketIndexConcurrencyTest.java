@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.testing.PollingSupport;
@@ -42,13 +42,13 @@ class BucketIndexConcurrencyTest {
     @MethodSource("seeds")
     void concurrentReaders_findEveryPublishedEvent(long seed) throws Exception {
         AtomicInteger published = new AtomicInteger();
-        SegmentEvents frames = (segment, sink) -> emit(segment, sink);
+        SegmentEventSource frames = (segment, sink) -> emit(segment, sink);
         try (FileDevice device = FileDevice.open(directory);
                 MappingCache mappings = new MappingCache(device, 3);
-                IndexMaintenance maintenance = new IndexMaintenance();
+                IndexExecutors maintenance = new IndexExecutors();
                 ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
             IndexOptions options =
-                    new IndexOptions(
+                    TestIndexOptions.of(
                             maintenance.sealing(),
                             maintenance.merging(),
                             maintenance.rebuilding(),
@@ -91,10 +91,10 @@ class BucketIndexConcurrencyTest {
         }
     }
 
-    private void reopenAndCheck(SegmentEvents frames, Random random) throws IOException {
+    private void reopenAndCheck(SegmentEventSource frames, Random random) throws IOException {
         try (FileDevice device = FileDevice.open(directory);
                 MappingCache mappings = new MappingCache(device, 3);
-                IndexMaintenance maintenance = new IndexMaintenance();
+                IndexExecutors maintenance = new IndexExecutors();
                 BucketIndex index =
                         BucketIndex.open(
                                 device,
@@ -107,7 +107,7 @@ class BucketIndexConcurrencyTest {
         }
     }
 
-    private static long emit(int segment, EventSink sink) {
+    private static long emit(int segment, IndexInputSink sink) {
         for (int stream = 0; stream < STREAMS; stream++) {
             sink.accept(
                     new Event(

@@ -3,8 +3,8 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.index.EventSink.Event;
-import io.sierra.storage.index.EventSink.Loss;
+import io.sierra.storage.index.IndexInputSink.Event;
+import io.sierra.storage.index.IndexInputSink.Loss;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ final class CancellableSegmentReplayTest {
     private static final long LENGTH_BYTES = 3_000;
     private final List<Long> offsets = new ArrayList<>();
     private final List<Long> read = new ArrayList<>();
-    private final SegmentEvents frames =
+    private final SegmentEventSource frames =
             (_, sink) -> {
                 for (long offset : new long[] {1_000, 1_000, 2_000}) {
                     sink.accept(new Event(0, 0, 0, 0, 0, false, 0, 0, offset));
@@ -22,17 +22,18 @@ final class CancellableSegmentReplayTest {
                 return LENGTH_BYTES;
             };
 
-    private final EventSink recordingSink =
+    private final IndexInputSink recordingSink =
             item -> offsets.add((item instanceof Loss ? -1 : 1) * item.frameFileOffset());
 
     @Test
     void run_forwardsLossMarkers() throws IOException {
-        SegmentEvents lost =
+        SegmentEventSource lost =
                 (_, sink) -> {
                     sink.accept(new Loss(0, 0, 2, List.of(), 1_000));
                     return LENGTH_BYTES;
                 };
-        CancellableSegmentReplay.run(lost, 0, Part.WHOLE, recordingSink, read::add, () -> false);
+        CancellableSegmentReplay.run(
+                lost, 0, SegmentPart.WHOLE, recordingSink, read::add, () -> false);
 
         assertThat(offsets).containsExactly(-1_000L);
         assertThat(read).containsExactly(1_000L, 2_000L);
@@ -42,7 +43,7 @@ final class CancellableSegmentReplayTest {
     void run_reportsProgressIncrementally() throws IOException {
         long length =
                 CancellableSegmentReplay.run(
-                        frames, 0, Part.WHOLE, recordingSink, read::add, () -> false);
+                        frames, 0, SegmentPart.WHOLE, recordingSink, read::add, () -> false);
 
         assertThat(length).isEqualTo(LENGTH_BYTES);
         assertThat(offsets).containsExactly(1_000L, 1_000L, 2_000L);
@@ -55,7 +56,7 @@ final class CancellableSegmentReplayTest {
                         CancellableSegmentReplay.run(
                                 frames,
                                 7,
-                                Part.WHOLE,
+                                SegmentPart.WHOLE,
                                 recordingSink,
                                 read::add,
                                 () -> offsets.size() == 2))

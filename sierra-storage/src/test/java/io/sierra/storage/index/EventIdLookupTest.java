@@ -3,9 +3,10 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.EventId;
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.ScratchDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -58,7 +59,7 @@ class EventIdLookupTest {
                         1,
                         FILTER_BYTES,
                         64);
-        SegmentEvents frames =
+        SegmentEventSource frames =
                 (segment, sink) -> {
                     segments.get(segment).forEach(sink::accept);
                     return 0;
@@ -137,19 +138,20 @@ class EventIdLookupTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
     void check_acceptsAnUnknownTime_butNotAWrongOne() throws IOException {
         addSegmentOfOlderRelease(/* fanOut= */ 64);
-        OpenIndex frames = new OpenIndex(0);
-        segments.getFirst().forEach(frames::accept);
         IndexCheck check = new IndexCheck(device, BUCKET);
+        TemporarySegmentIndex frames =
+                new TemporarySegmentIndex(check, 0, new ScratchDirectory(), Long.MAX_VALUE);
+        segments.getFirst().forEach(frames.withRoom()::accept);
         assertThat(check.compareSegment(frames, 0)).isEmpty();
 
         IndexFileId id = new IndexFileId(BUCKET, IndexKind.EVENT, 0, 0);
         new IndexBuilder(device, () -> false)
                 .writeEvents(
-                        IndexFileHeader.of(id, 0, EVENTS_EACH, 0).withNewestIdTime(IdTime.NONE),
-                        frames.events().cursor(0));
+                        IndexFileHeader.of(id, 0, EVENTS_EACH, 0)
+                                .withNewestIdTime(EventIdTimestamp.NONE),
+                        frames.withRoom().events().cursor(0));
 
         assertThat(check.compareSegment(frames, 0))
                 .extracting(IndexCheck.Problem::fileOffset)
@@ -224,7 +226,7 @@ class EventIdLookupTest {
     private void assertMatchesSet() throws IOException {
         List<EventId> ids = new ArrayList<>(stored);
         Stream.generate(this::anyId).limit(20).forEach(ids::add);
-        Prefetch batch = new Prefetch(ids.size());
+        IndexPrefetchBatch batch = new IndexPrefetchBatch(ids.size());
         ids.forEach(id -> batch.addEvent(id.mostSignificantBits(), id.leastSignificantBits()));
         index.prefetch(batch);
         for (int n = 0; n < ids.size(); n++) {

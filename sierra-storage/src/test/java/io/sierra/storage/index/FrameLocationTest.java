@@ -17,7 +17,6 @@ class FrameLocationTest {
                 assertThat(location).isNotEqualTo(FrameLocation.NONE).isNotNegative();
             }
         }
-        assertThat(FrameLocation.describe(FrameLocation.pack(3, 64))).isEqualTo("3@64");
     }
 
     @Test

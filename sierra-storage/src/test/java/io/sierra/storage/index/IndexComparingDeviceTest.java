@@ -49,7 +49,7 @@ final class IndexComparingDeviceTest {
     }
 
     private void compare(String... parts) throws IOException {
-        IndexComparingDevice device = new IndexComparingDevice(disk, _ -> {});
+        IndexComparingDevice device = new IndexComparingDevice(disk);
         try (DeviceFile file = device.create(TEMPORARY)) {
             long fileOffset = 0;
             for (String part : parts) {

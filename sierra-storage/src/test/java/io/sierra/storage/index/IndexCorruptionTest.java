@@ -96,7 +96,8 @@ class IndexCorruptionTest {
                 long end =
                         header.postingCount() > 0
                                 ? header.postingsOffset() + header.postingCount() * Integer.BYTES
-                                : header.entriesOffset() + header.entryCount() * EventEntry.LENGTH;
+                                : header.entriesOffset()
+                                        + header.entryCount() * EventIdIndexEntryLayout.LENGTH;
                 device.flipBits(path, end - 1, 4);
             }
         },

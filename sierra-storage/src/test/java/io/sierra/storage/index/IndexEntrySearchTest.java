@@ -54,7 +54,7 @@ class IndexEntrySearchTest {
         new IndexBuilder(device, () -> false)
                 .writeEvents(
                         IndexFileHeader.of(ID, 0, count, 0),
-                        new EventCursor() {
+                        new EventIdIndexCursor() {
                             private int at = -1;
 
                             @Override

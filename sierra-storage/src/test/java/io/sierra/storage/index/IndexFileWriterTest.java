@@ -32,7 +32,7 @@ class IndexFileWriterTest {
     private static void write(FaultyDevice device, IndexFileHeader header) throws IOException {
         try (IndexFileWriter writer =
                 IndexFileWriter.create(device, header, () -> WritePace.PROMPT)) {
-            for (int i = 0; i < BloomFilterLine.LENGTH; i++) {
+            for (int i = 0; i < BloomFilterCacheLine.LENGTH; i++) {
                 writer.filter().put((byte) 0);
             }
             writer.commit();

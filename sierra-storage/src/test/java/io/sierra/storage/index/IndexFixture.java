@@ -29,7 +29,7 @@ final class IndexFixture implements AutoCloseable {
                         BUCKET,
                         sealed,
                         model,
-                        new IndexOptions(
+                        TestIndexOptions.of(
                                 sealing, merging, sealing, sealing, fanOut, quietMillis, 10, 100));
         if (model.newestSegment() < 0) model.beginSegment();
         this.open = index.beginSegment(model.newestSegment());

@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
@@ -37,7 +37,8 @@ class IndexFormatTest {
 
     @Test
     void header_encode_matchesGoldenBytes() {
-        IndexFileHeader header = new IndexFileHeader(ID, 0x11_2233_4455L, 5, 2, 9, IdTime.UNKNOWN);
+        IndexFileHeader header =
+                new IndexFileHeader(ID, 0x11_2233_4455L, 5, 2, 9, EventIdTimestamp.UNKNOWN);
         header.encode(buffer);
         assertThat(bytes())
                 .isEqualTo(
@@ -54,7 +55,7 @@ class IndexFormatTest {
 
     @Test
     void eventEntry_encode_matchesGoldenBytes() {
-        EventEntry.encode(buffer, 0x0123_4567_89AB_CDEFL, FrameLocation.pack(7, 0x90));
+        EventIdIndexEntryLayout.encode(buffer, 0x0123_4567_89AB_CDEFL, FrameLocation.pack(7, 0x90));
         assertThat(bytes()).isEqualTo(hex("efcdab8967452301 12000000 07000000"));
     }
 
@@ -63,9 +64,9 @@ class IndexFormatTest {
         OpenIndex index = new OpenIndex(7);
         index.accept(new Event(0, 0, 0x0123_4567_89AB_CDEFL, -2, 0x1234, true, 1, 2, 0x40));
         index.accept(new Event(0, 1, 0x0123_4567_89AB_CDEFL, -2, 0x1235, true, 1, 3, 0x90));
-        SeriesCursor cursor = index.streams().cursor(7);
+        PositionIndexCursor cursor = index.streams().cursor(7);
         assertThat(cursor.next()).isTrue();
-        SeriesEntry.encode(buffer, cursor, 6);
+        PositionIndexEntryLayout.encode(buffer, cursor, 6);
         assertThat(bytes())
                 .isEqualTo(
                         hex(
@@ -78,7 +79,7 @@ class IndexFormatTest {
 
     @Test
     void filterLine_drain_matchesGoldenBytes() {
-        BloomFilterLine line = new BloomFilterLine();
+        BloomFilterCacheLine line = new BloomFilterCacheLine();
         line.add(0x0123_4567_89AB_CDEFL);
         line.drainTo(buffer, 0x1234);
         assertThat(bytes())
@@ -91,7 +92,7 @@ class IndexFormatTest {
                                 0040000000000000 3412000000000000
                                 """));
         line.drainTo(buffer.clear(), 0);
-        assertThat(bytes()).isEqualTo(new byte[BloomFilterLine.LENGTH]);
+        assertThat(bytes()).isEqualTo(new byte[BloomFilterCacheLine.LENGTH]);
     }
 
     @Test
@@ -196,9 +197,9 @@ class IndexFormatTest {
         assertThat(IndexBlock.fileLength(IndexBlock.PAYLOAD_LENGTH)).isEqualTo(65_536);
         assertThat(IndexBlock.fileLength(IndexBlock.PAYLOAD_LENGTH + 192)).isEqualTo(65_536 + 256);
         assertThat(IndexBlock.PAYLOAD_LENGTH % IndexBlock.ALIGNMENT).isZero();
-        assertThat(IndexBlock.ALIGNMENT % EventEntry.LENGTH).isZero();
-        assertThat(IndexBlock.ALIGNMENT % SeriesEntry.LENGTH).isZero();
-        assertThat(IndexBlock.PAYLOAD_LENGTH % BloomFilterLine.LENGTH).isZero();
+        assertThat(IndexBlock.ALIGNMENT % EventIdIndexEntryLayout.LENGTH).isZero();
+        assertThat(IndexBlock.ALIGNMENT % PositionIndexEntryLayout.LENGTH).isZero();
+        assertThat(IndexBlock.PAYLOAD_LENGTH % BloomFilterCacheLine.LENGTH).isZero();
     }
 
     /** Writes an event index with one event, and a stream index with that event and a second. */

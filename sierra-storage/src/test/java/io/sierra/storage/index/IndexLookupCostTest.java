@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.SystemTest;
@@ -26,7 +26,7 @@ class IndexLookupCostTest {
         ManualExecutor sealing = new ManualExecutor();
         ManualExecutor merging = new ManualExecutor();
         IndexOptions options =
-                new IndexOptions(
+                TestIndexOptions.of(
                         sealing,
                         merging,
                         sealing,
@@ -35,7 +35,7 @@ class IndexLookupCostTest {
                         /* quietMillis= */ 0,
                         /* firstRetryMillis= */ 1,
                         /* lastRetryMillis= */ 1);
-        SegmentEvents none =
+        SegmentEventSource none =
                 (segment, _) -> {
                     throw new IOException("nothing needs a rebuild, but segment " + segment);
                 };

@@ -2,9 +2,9 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
-import io.sierra.storage.index.EventSink.Item;
-import io.sierra.storage.index.EventSink.Loss;
+import io.sierra.storage.index.IndexInputSink.Event;
+import io.sierra.storage.index.IndexInputSink.Item;
+import io.sierra.storage.index.IndexInputSink.Loss;
 import io.sierra.storage.segment.LostEntries.Versions;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  * A reference model of an index in plain maps, and a generator of random events. It also serves as
  * the segment data from which indexes are rebuilt.
  */
-final class IndexModel implements SegmentEvents {
+final class IndexModel implements SegmentEventSource {
     private record Id(long high, long low) {}
 
     private record StreamKey(long high, long low) {
@@ -212,7 +212,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     @Override
-    public synchronized long replay(int segmentNumber, EventSink sink) {
+    public synchronized long replay(int segmentNumber, IndexInputSink sink) {
         replays++;
         segments.get(segmentNumber).forEach(sink::accept);
         return dataLengthBytes(segmentNumber);
@@ -239,7 +239,7 @@ final class IndexModel implements SegmentEvents {
     void checkPrefetch(BucketIndex index) throws IOException {
         List<Long> expected = new ArrayList<>();
         List<Long> expectedNumbers = new ArrayList<>();
-        Prefetch prefetch = prefetchOfEverything(expected, expectedNumbers);
+        IndexPrefetchBatch prefetch = prefetchOfEverything(expected, expectedNumbers);
         index.prefetch(prefetch);
         assertThat(prefetch.count()).isEqualTo(expected.size());
         for (int n = 0; n < expected.size(); n++) {
@@ -255,7 +255,7 @@ final class IndexModel implements SegmentEvents {
 
     /** Checks which frames a prefetch of all stream ends needs, given the flushed segment count. */
     void checkStreamEnds(BucketIndex index, int sealedSegments) throws IOException {
-        Prefetch ends = new Prefetch(streams.size() + 2);
+        IndexPrefetchBatch ends = new IndexPrefetchBatch(streams.size() + 2);
         streams.keySet().forEach(key -> ends.addStreamEnd(key.high(), key.low()));
         ends.addStreamEnd(random.nextLong(), 0);
         ends.addStream(keys.getFirst().high(), keys.getFirst().low(), Long.MAX_VALUE);
@@ -274,8 +274,9 @@ final class IndexModel implements SegmentEvents {
     }
 
     /** Builds a prefetch of every id, stream and partition, plus an unknown id and stream. */
-    Prefetch prefetchOfEverything(List<Long> expected, List<Long> expectedNumbers) {
-        Prefetch prefetch = new Prefetch(ids.size() + streams.size() + 2 * PARTITIONS + 2);
+    IndexPrefetchBatch prefetchOfEverything(List<Long> expected, List<Long> expectedNumbers) {
+        IndexPrefetchBatch prefetch =
+                new IndexPrefetchBatch(ids.size() + streams.size() + 2 * PARTITIONS + 2);
         ids.forEach((id, locations) -> {
             prefetch.addEvent(id.high, id.low);
             expected.add(locations.getFirst());

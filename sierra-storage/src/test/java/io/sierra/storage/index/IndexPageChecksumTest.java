@@ -59,8 +59,8 @@ final class IndexPageChecksumTest {
         }
         IndexCheck check = new IndexCheck(device, IndexFixture.BUCKET);
         List<IndexCheck.Problem> problems = new ArrayList<>();
-        try (Sources sources = new Sources(check)) {
-            var _ = check.open(new IndexCheck.Run(0, 1), sources, problems, _ -> {});
+        try (MergedIndexView sources = new MergedIndexView(check)) {
+            var _ = check.open(new SegmentRange(0, 1), sources, problems, _ -> {});
         }
         return problems;
     }

@@ -54,7 +54,7 @@ class IndexPrefetchTest {
 
     @Test
     void lookupsBeyondCapacity_areIgnored() {
-        Prefetch prefetch = new Prefetch(2);
+        IndexPrefetchBatch prefetch = new IndexPrefetchBatch(2);
         prefetch.addEvent(1, 1);
         prefetch.addPartition(1, 0);
         prefetch.addStream(1, 1, 0);
@@ -82,7 +82,8 @@ class IndexPrefetchTest {
         device.flipBits(path, IndexBlock.LENGTH + 100, 1);
         try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             int replays = model.replays();
-            Prefetch prefetch = model.prefetchOfEverything(new ArrayList<>(), new ArrayList<>());
+            IndexPrefetchBatch prefetch =
+                    model.prefetchOfEverything(new ArrayList<>(), new ArrayList<>());
             fixture.index.prefetch(prefetch);
             assertThat(prefetch.places().isEmpty()).as("no range may outlive its mapping").isTrue();
             for (int n = 0; n < prefetch.count(); n++) {
@@ -100,7 +101,7 @@ class IndexPrefetchTest {
     void touchList_readsEveryCacheLineOfEveryRange() {
         MemorySegment ones = segmentOf((byte) 1);
         MemorySegment hundreds = segmentOf((byte) 100);
-        TouchList ranges = new TouchList();
+        MemoryPrefetchList ranges = new MemoryPrefetchList();
         int expected = 0;
         for (int i = 0; i < 200; i++) {
             int lines = 1 + i % 3;
@@ -119,7 +120,7 @@ class IndexPrefetchTest {
 
     @Test
     void touchList_clampsRangesToTheSegment() {
-        TouchList ranges = new TouchList();
+        MemoryPrefetchList ranges = new MemoryPrefetchList();
         MemorySegment segment = MemorySegment.ofArray(new byte[100]);
         for (int i = -500; i < 500; i++) {
             ranges.add(segment, i, i + 130L);

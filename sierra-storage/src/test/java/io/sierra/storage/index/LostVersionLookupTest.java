@@ -3,15 +3,15 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.erase.Erasures;
-import io.sierra.storage.index.EventSink.Loss;
+import io.sierra.storage.erase.TombstoneSet;
+import io.sierra.storage.index.IndexInputSink.Loss;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
-import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.LostEntries.Versions;
@@ -53,7 +53,7 @@ class LostVersionLookupTest {
                             mappings,
                             _ -> SEGMENT,
                             index,
-                            Erasures.NONE,
+                            TombstoneSet.NONE,
                             _ -> null,
                             _ -> {});
             IndexLookupCounters cost = index.lookups().count();
@@ -74,7 +74,8 @@ class LostVersionLookupTest {
                         .order(ByteOrder.LITTLE_ENDIAN)
                         .position((int) FRAME);
         FrameStamp stamp = new FrameStamp(SEGMENT, FRAME, FRAME, LOST);
-        new FrameEncoder().encodeLost(buffer, stamp, lost, (int) lost.lengthBytes());
+        new FrameEncoder()
+                .encodeHole(FrameKind.LOST, buffer, stamp, lost, (int) lost.lengthBytes());
         device.createDirectories(SEGMENT.directory());
         try (DeviceFile file = device.create(SEGMENT.dataFile())) {
             file.write(buffer.flip(), 0);

@@ -12,7 +12,7 @@ public final class ManualExecutor implements BackgroundExecutor, Executor {
 
     /** Returns options that use only this executor, with a fan-out of 2 and no idle merges. */
     IndexOptions toOptions() {
-        return new IndexOptions(
+        return TestIndexOptions.of(
                 this,
                 this,
                 this,

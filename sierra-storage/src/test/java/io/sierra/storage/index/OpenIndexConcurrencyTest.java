@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import java.util.ArrayList;
@@ -132,7 +132,11 @@ class OpenIndexConcurrencyTest {
         }
 
         private static void locate(
-                MemorySeriesIndex series, long keyHigh, long keyLow, long number, long[] location) {
+                MemoryPositionIndex series,
+                long keyHigh,
+                long keyLow,
+                long number,
+                long[] location) {
             location[0] = FrameLocation.NONE;
             series.locate(keyHigh, keyLow, number, number + 1, SEGMENT, location);
         }

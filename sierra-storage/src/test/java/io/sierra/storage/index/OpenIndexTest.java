@@ -3,8 +3,8 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.index.EventSink.Event;
-import io.sierra.storage.index.EventSink.Loss;
+import io.sierra.storage.index.IndexInputSink.Event;
+import io.sierra.storage.index.IndexInputSink.Loss;
 import io.sierra.storage.segment.LostEntries.Versions;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ class OpenIndexTest {
     void locate_returnsLocationsInRangeAndFirstVersion() {
         index.accept(new Event(1, 7, 10, 11, 4, false, 0, 1, 8));
         index.accept(new Event(1, 8, 10, 11, 5, false, 0, 2, 16));
-        MemorySeriesIndex streams = index.streams();
+        MemoryPositionIndex streams = index.streams();
         assertThat(located(streams, 11, 2, 4)).containsExactly(4, 0, 0);
         assertThat(located(streams, 11, 2, 6)).containsExactly(4, 0, 0, at(8), at(16));
         assertThat(located(streams, 11, 5, 7)).containsExactly(4, at(16), 0);
@@ -64,7 +64,7 @@ class OpenIndexTest {
     }
 
     /** Returns the result of {@code locate}, followed by the locations that it found. */
-    private static long[] located(MemorySeriesIndex streams, long keyLow, long first, long end) {
+    private static long[] located(MemoryPositionIndex streams, long keyLow, long first, long end) {
         long[] locations = new long[(int) (end - first)];
         long begin = streams.locate(10, keyLow, first, end, 5, locations);
         return LongStream.concat(LongStream.of(begin), LongStream.of(locations)).toArray();
@@ -87,14 +87,14 @@ class OpenIndexTest {
             hashes.add(IndexHash.ofEvent(i, i));
         }
         hashes.sort(Long::compareUnsigned);
-        EventCursor events = index.events().cursor(5);
+        EventIdIndexCursor events = index.events().cursor(5);
         for (long hash : hashes) {
             assertThat(next(events)).isTrue();
             assertThat(events.hash()).isEqualTo(hash);
         }
         assertThat(next(events)).isFalse();
 
-        SeriesCursor streams = index.streams().cursor(5);
+        PositionIndexCursor streams = index.streams().cursor(5);
         for (long key : counts.keySet().stream().sorted(Long::compareUnsigned).toList()) {
             assertThat(streams.next()).isTrue();
             assertThat(streams.keyHigh()).isEqualTo(key);
@@ -126,7 +126,7 @@ class OpenIndexTest {
         return runtime.totalMemory() - runtime.freeMemory();
     }
 
-    private static boolean next(EventCursor cursor) {
+    private static boolean next(EventIdIndexCursor cursor) {
         try {
             return cursor.next();
         } catch (java.io.IOException e) {
@@ -154,7 +154,7 @@ class OpenIndexTest {
     @Test
     void seriesWithGaps_lookupsMatchSortedMap() {
         Random random = new Random(7);
-        MemorySeriesIndex series = new MemorySeriesIndex(2, new PostingLists());
+        MemoryPositionIndex series = new MemoryPositionIndex(2, new PostingLists());
         Map<Long, NavigableMap<Long, Integer>> expected = new HashMap<>();
         for (int i = 1; i < 3_000; i++) {
             long key = IndexHash.mix(1 + random.nextInt(60));
@@ -191,7 +191,7 @@ class OpenIndexTest {
     }
 
     private static long assertRanges(
-            MemorySeriesIndex series, long key, NavigableMap<Long, Integer> numbers) {
+            MemoryPositionIndex series, long key, NavigableMap<Long, Integer> numbers) {
         FoundEvent found = new FoundEvent();
         long ranges = 0;
         for (long number = 0; number <= numbers.lastKey() + 2; number++) {
@@ -213,7 +213,7 @@ class OpenIndexTest {
     }
 
     private static void assertRange(
-            MemorySeriesIndex series, long key, NavigableMap<Long, Integer> numbers, long first) {
+            MemoryPositionIndex series, long key, NavigableMap<Long, Integer> numbers, long first) {
         long[] locations = new long[5];
         Arrays.fill(locations, FrameLocation.NONE);
         series.locate(key, ~key, first, first + locations.length, 0, locations);
@@ -234,9 +234,10 @@ class OpenIndexTest {
         OpenIndex index = new OpenIndex(0);
         int gaps = 200_000;
         for (int i = 0; i < gaps; i++) {
-            index.accept(new EventSink.Loss(0, 3L * i, 3L * i + 2, List.of(), 16L * i));
+            index.accept(new IndexInputSink.Loss(0, 3L * i, 3L * i + 2, List.of(), 16L * i));
             index.accept(
-                    new EventSink.Event(0, 3L * i + 2, 1, 2, 2L * i, false, i, 0, 16L * i + 8));
+                    new IndexInputSink.Event(
+                            0, 3L * i + 2, 1, 2, 2L * i, false, i, 0, 16L * i + 8));
         }
 
         long partition = IndexHash.ofPartition(0);

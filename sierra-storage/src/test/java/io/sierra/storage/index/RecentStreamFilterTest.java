@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.RandomTestSeeds;
@@ -56,7 +56,7 @@ class RecentStreamFilterTest {
                         1,
                         FILTER_BYTES,
                         64);
-        SegmentEvents frames =
+        SegmentEventSource frames =
                 (segment, sink) -> {
                     segments.get(segment).forEach(sink::accept);
                     return 0;
@@ -114,7 +114,7 @@ class RecentStreamFilterTest {
 
     /** Looks up every stream, singly and in prefetch batches mixed with absent streams. */
     private void checkAll() throws IOException {
-        Prefetch wanted = new Prefetch(2 * STREAMS_EACH);
+        IndexPrefetchBatch wanted = new IndexPrefetchBatch(2 * STREAMS_EACH);
         for (List<Event> segment : segments) {
             wanted.clear();
             for (Event event : segment) {

@@ -2,12 +2,12 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.index.EventSink.Event;
+import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.Scratch;
+import io.sierra.storage.io.ScratchDirectory;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -188,8 +188,9 @@ class StaleIndexTest {
         }
         var _ = model.expire(0);
         IndexCheck check = new IndexCheck(disk, IndexFixture.BUCKET);
-        try (Scratch scratch = new Scratch();
-                ScannedIndex frames = new ScannedIndex(check, 0, scratch, Long.MAX_VALUE)) {
+        try (ScratchDirectory scratch = new ScratchDirectory();
+                TemporarySegmentIndex frames =
+                        new TemporarySegmentIndex(check, 0, scratch, Long.MAX_VALUE)) {
             model.segment(0).forEach(frames.withRoom()::accept);
             assertThat(check.compareStale(frames)).isEmpty();
 

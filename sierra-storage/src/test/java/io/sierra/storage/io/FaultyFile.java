@@ -121,7 +121,7 @@ final class FaultyFile implements DeviceFile {
     }
 
     @Override
-    public @Nullable PackedTable piecesIn(MemorySegment mapped) {
+    public @Nullable ExtentTable piecesIn(MemorySegment mapped) {
         return mapped.scope().isAlive() ? file.piecesIn(mapped) : null;
     }
 

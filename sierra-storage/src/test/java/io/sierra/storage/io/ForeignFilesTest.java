@@ -3,7 +3,7 @@ package io.sierra.storage.io;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.bucket.internal.BucketSwap;
+import io.sierra.storage.bucket.BucketDirectorySwap;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ final class ForeignFilesTest {
         assertThat(device.list("buckets/0")).isEmpty();
         write("buckets/0/data.evts");
 
-        BucketSwap.deleteTree(device, "buckets");
+        BucketDirectorySwap.deleteTree(device, "buckets");
 
         assertThat(device.exists("buckets")).isFalse();
         assertThat(device.list("")).isEmpty();

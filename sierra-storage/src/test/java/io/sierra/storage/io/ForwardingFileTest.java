@@ -2,7 +2,6 @@ package io.sierra.storage.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.io.internal.ForwardingFile;
 import org.junit.jupiter.api.Test;
 
 final class ForwardingFileTest {

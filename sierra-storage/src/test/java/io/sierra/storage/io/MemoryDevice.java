@@ -107,18 +107,19 @@ public final class MemoryDevice implements Device {
     /**
      * Flips the bits of {@code mask} in one byte, to simulate bit rot.
      *
-     * @return false if a {@link PackedFile} omits the byte; its redundant head is corrupted instead
+     * @return false if a {@link PackedSegmentFile} omits the byte; its redundant head is corrupted
+     *     instead
      */
     public synchronized boolean flipBits(String path, long fileOffset, int mask)
             throws IOException {
         MemoryFileImage file = names.file(DevicePath.check(path));
         DeviceFile stored = new MemoryFile(this, describe(path), file, /* writable= */ false);
-        ByteBuffer head = PackedTable.readHead(stored);
-        CompressedHead compressed = head == null ? null : CompressedHead.decode(head);
+        ByteBuffer head = ExtentTable.readHead(stored);
+        CompressedFileHeader compressed = head == null ? null : CompressedFileHeader.decode(head);
         if (compressed != null) {
             return RecordCorrupter.corrupt(stored, file, compressed, fileOffset, mask);
         }
-        PackedTable pieces = head == null ? null : PackedTable.read(stored, head);
+        ExtentTable pieces = head == null ? null : ExtentTable.read(stored, head);
         if (pieces == null) {
             file.flip(fileOffset, mask);
             return true;
@@ -126,7 +127,7 @@ public final class MemoryDevice implements Device {
         int piece = pieces.pieceAt(fileOffset);
         long place = pieces.placeOf(piece) + fileOffset - pieces.startOf(piece);
         boolean isHere = place < pieces.endOf(piece);
-        file.flip(isHere ? place : fileOffset % PackedTable.HEAD_BYTES, mask);
+        file.flip(isHere ? place : fileOffset % ExtentTable.HEAD_BYTES, mask);
         return isHere;
     }
 
@@ -165,8 +166,8 @@ public final class MemoryDevice implements Device {
         }
         try {
             return outside(DevicePath.parent(target)).openForReading(DevicePath.name(target));
-        } catch (NoSuchFileException | UnreachableException e) {
-            throw UnreachableException.ofLink(describe(path), target, e);
+        } catch (NoSuchFileException | StorageUnavailableException e) {
+            throw StorageUnavailableException.ofLink(describe(path), target, e);
         }
     }
 
@@ -197,12 +198,12 @@ public final class MemoryDevice implements Device {
                 }
             }
         }
-        throw new UnreachableException(directory + " cannot be reached: is it mounted?");
+        throw new StorageUnavailableException(directory + " cannot be reached: is it mounted?");
     }
 
     private synchronized DeviceFile openOwnForReading(String path) throws IOException {
         requirePower();
-        return PackedFile.of(
+        return PackedSegmentFile.of(
                 new MemoryFile(this, describe(path), names.file(DevicePath.check(path)), false),
                 path);
     }

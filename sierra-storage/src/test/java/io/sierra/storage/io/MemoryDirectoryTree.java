@@ -123,7 +123,7 @@ final class MemoryDirectoryTree {
         String current = "";
         for (String part : DevicePath.parts(path)) {
             String parent = current;
-            current = DevicePath.join(parent, part);
+            current = parent.isEmpty() ? part : parent + "/" + part;
             if (visible.get(current) instanceof RegularFile) {
                 throw new FileAlreadyExistsException(current);
             }

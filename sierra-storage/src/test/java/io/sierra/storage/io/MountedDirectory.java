@@ -12,7 +12,7 @@ import java.util.List;
  */
 record MountedDirectory(Device disk, String base, String name) implements Device {
     private String pathOf(String path) {
-        return path.isEmpty() ? base : DevicePath.join(base, path);
+        return path.isEmpty() || base.isEmpty() ? base + path : base + "/" + path;
     }
 
     @Override

@@ -10,18 +10,22 @@ final class RecordCorrupter {
 
     /** Returns false if the file does not store the byte at the logical offset. */
     static boolean corrupt(
-            DeviceFile file, MemoryFileImage image, CompressedHead head, long fileOffset, int mask)
+            DeviceFile file,
+            MemoryFileImage image,
+            CompressedFileHeader head,
+            long fileOffset,
+            int mask)
             throws IOException {
-        if (fileOffset < CompressedHead.SEGMENT_HEADER_BYTES) {
-            image.flip(CompressedHead.BYTES + fileOffset, mask);
+        if (fileOffset < CompressedFileHeader.SEGMENT_HEADER_BYTES) {
+            image.flip(CompressedFileHeader.BYTES + fileOffset, mask);
             image.flip(head.copyOffset() + fileOffset, mask);
             return true;
         }
         CompressedSegment.Source source =
                 (target, offset) -> target.remaining() == file.read(target, offset);
-        CompressedReader.Group group =
+        CompressedSegmentReader.Group group =
                 Objects.requireNonNull(
-                        new CompressedReader(new CompressedSegment(head), source, source)
+                        new CompressedSegmentReader(new CompressedSegment(head), source, source)
                                 .groupAt(fileOffset));
         if (group.isVerbatim()) {
             long stored = group.storedStart() + fileOffset - group.start();

@@ -4,16 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.io.internal.FrameLayout;
-import io.sierra.storage.io.internal.RecordDecoder;
-import io.sierra.storage.io.internal.RecordEncoder;
-import io.sierra.storage.io.internal.RecordLayout;
-import io.sierra.storage.io.internal.ZstdDictionary;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
@@ -46,9 +41,10 @@ final class RecordFuzzTest {
     @Test
     void record_decodesToItsFrameOrToNothing() throws IOException {
         ZstdDictionary zstd = ZstdDictionary.load(DICTIONARY);
-        RecordDecoder decoder = new RecordDecoder(SEGMENT.checksumSeed(), 1_000, zstd::decompress);
-        ByteBuffer record = RecordLayout.buffer(RecordLayout.MAX_RECORD_BYTES);
-        try (RecordEncoder encoder = new RecordEncoder(1_000, DICTIONARY)) {
+        CompressedFrameDecoder decoder =
+                new CompressedFrameDecoder(SEGMENT.checksumSeed(), 1_000, zstd::decompress);
+        ByteBuffer record = CompressedLayout.buffer(CompressedLayout.MAX_RECORD_BYTES);
+        try (CompressedFrameEncoder encoder = new CompressedFrameEncoder(1_000, DICTIONARY)) {
             for (long seed : RandomTestSeeds.from(0, 500).toArray()) {
                 RandomGenerator random = new SplittableRandom(seed);
                 long offset = random.nextLong(StoreOptions.MAX_SEGMENT_BYTES) & -8;
@@ -62,7 +58,7 @@ final class RecordFuzzTest {
                         .isEqualTo(frame);
                 assertThat(decoder.decode(record, offset + 8, offset + 8)).isNull();
                 for (int i = 0; i < 40; i++) {
-                    RecordDecoder.Frame decoded =
+                    CompressedFrameDecoder.Frame decoded =
                             decoder.decode(mutate(record, random), offset, offset);
                     if (decoded != null) {
                         assertThat(bytesOf(decoded)).as("seed %d", seed).isEqualTo(frame);
@@ -88,18 +84,18 @@ final class RecordFuzzTest {
             frames.put(offset, frame);
             offset += FrameLayout.align(wrap(frame).getInt(FrameLayout.LENGTH_OFFSET));
         }
-        CompressedWriter.Contents contents =
+        CompressedSegmentWriter.Contents contents =
                 output -> {
                     for (Map.Entry<Long, byte[]> frame : frames.entrySet()) {
                         output.write(wrap(frame.getValue()), frame.getKey());
                     }
                 };
         DeviceFile stored = new MemoryDevice().create("file");
-        CompressedWriter writer = new CompressedWriter(SEGMENT.checksumSeed());
+        CompressedSegmentWriter writer = new CompressedSegmentWriter(SEGMENT.checksumSeed());
         writer.survey(contents);
         assertThat(writer.write(contents, stored::write)).isEqualTo(stored.size());
 
-        try (DeviceFile file = PackedFile.of(stored)) {
+        try (DeviceFile file = PackedSegmentFile.of(stored)) {
             List<Long> offsets = new ArrayList<>(frames.keySet());
             Collections.shuffle(offsets, random);
             for (long offset : offsets) {
@@ -111,7 +107,7 @@ final class RecordFuzzTest {
         }
     }
 
-    private static byte[] bytesOf(RecordDecoder.Frame frame) {
+    private static byte[] bytesOf(CompressedFrameDecoder.Frame frame) {
         return frame.bytes().asSlice(0, frame.end() - frame.start()).toArray(ValueLayout.JAVA_BYTE);
     }
 
@@ -141,7 +137,7 @@ final class RecordFuzzTest {
         PartitionKey key =
                 random.nextInt(3) == 0
                         ? new PartitionKey(number(random), number(random))
-                        : KeyRule.TAG.keyOf(StreamId.of(stream));
+                        : PartitionKeyRule.TAG.keyOf(StreamId.of(stream));
         int count = random.nextInt(1, 4);
         List<NewEvent> events = new ArrayList<>();
         EventId[] ids = new EventId[count];
@@ -154,7 +150,7 @@ final class RecordFuzzTest {
                             ? new EventId(number(random), number(random))
                             : EventId.generate(random.nextLong(1L << 48), key.hash(), random);
         }
-        ByteBuffer frame = RecordLayout.buffer(4_096);
+        ByteBuffer frame = CompressedLayout.buffer(4_096);
         var _ =
                 new FrameEncoder()
                         .encodeEvents(

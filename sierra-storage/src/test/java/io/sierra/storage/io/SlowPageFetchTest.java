@@ -31,7 +31,7 @@ final class SlowPageFetchTest {
             file.write(ByteBuffer.allocate(1), 256 * MEGABYTE);
             MemorySegment mapped = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena);
             MemorySegment part = mapped.asSlice(64 * MEGABYTE + 24, 32 * MEGABYTE);
-            SlowPages pages = new SlowPages(mapped);
+            PagePreloader pages = new PagePreloader(mapped);
             assertThat(part.asSlice(0, 1).isLoaded()).isFalse();
 
             pages.fetch(part, 0, 100);

@@ -7,7 +7,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -77,7 +77,7 @@ final class LogWalkTest {
 
     @Test
     void corruptHeader_marksPartitionsWithoutLaterEntriesAsSuspect() {
-        DamagedRange damage = new DamagedRange(0, 1_024, 2_048, "bad", null);
+        CorruptRange damage = new CorruptRange(0, 1_024, 2_048, "bad", null);
         walk.noteDamage(damage);
         walk.follow(entry(2, TERM, 1, digest()));
 
@@ -89,12 +89,12 @@ final class LogWalkTest {
     @Test
     void corruptBodyWithReadableHeader_affectsOnlyItsPartition() {
         walk.noteDamage(
-                new DamagedRange(
+                new CorruptRange(
                         0,
                         1_024,
                         2_048,
                         "bad",
-                        new DamagedRange.Header(FrameKind.EVENTS, 1, 1, 0, 1)));
+                        new CorruptRange.Header(FrameKind.EVENTS, 1, 1, 0, 1)));
 
         assertThat(walk.isWhole(0)).isTrue();
         assertThat(walk.lossOf(1)).isEqualTo("bad");
@@ -118,7 +118,8 @@ final class LogWalkTest {
                                 chain,
                                 1,
                                 2,
-                                key),
+                                key,
+                                /* salt= */ 0),
                         List.of(
                                 new NewEvent(
                                         StreamId.of("s"),

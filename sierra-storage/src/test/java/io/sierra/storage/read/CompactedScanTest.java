@@ -7,11 +7,10 @@ import static org.assertj.core.api.Assertions.fail;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.SteppedStore;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.Candidates;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.CandidateSequences;
+import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -44,7 +43,7 @@ final class CompactedScanTest {
     /** The result of a scan, and its steps that found no event. */
     private record Scan(List<Long> sequences, int idleSteps) {}
 
-    private record Query(IndexQuery query) implements SelectiveVisitor {
+    private record Query(IndexQuery query) implements FilteringEventVisitor {
         @Override
         public boolean onSkipped(long first, long end) {
             return true;
@@ -62,12 +61,12 @@ final class CompactedScanTest {
     }
 
     private long watermark() {
-        return fixture.store.reader().watermark(0);
+        return fixture.store.engine().reader().watermark(0);
     }
 
     private void append(List<NewEvent> events) {
         long sequence = watermark();
-        assertThat(fixture.store.append(Erasure.keyOf(0), events))
+        assertThat(fixture.store.append(Tombstone.keyOf(0), events))
                 .isInstanceOf(AppendResult.Appended.class);
         for (NewEvent event : events) {
             live.put(sequence++, event.streamId().toString());
@@ -86,7 +85,7 @@ final class CompactedScanTest {
     }
 
     private void expire(String prefix, long endSequence) {
-        append(List.of(ExpiryOrders.prefix(0, prefix, List.of(), 0, endSequence)));
+        append(List.of(ExpiryTombstoneFactory.prefix(0, prefix, List.of(), 0, endSequence)));
         live.headMap(endSequence).values().removeIf(stream -> stream.startsWith(prefix));
     }
 
@@ -99,7 +98,7 @@ final class CompactedScanTest {
     }
 
     private Scan scan(IndexQuery query, ScanRange range) throws IOException {
-        BucketReader reader = fixture.store.bucket(0).reader();
+        BucketReader reader = fixture.store.engine().bucket(0).reader();
         List<Long> sequences = new ArrayList<>();
         int idleSteps = 0;
         try (FrameCursor cursor = reader.cursor()) {
@@ -178,8 +177,9 @@ final class CompactedScanTest {
         ageOrders();
         fixture.compact();
 
-        Candidates candidates =
-                Objects.requireNonNull(fixture.store.bucket(0).reader().lister().selections())
+        CandidateSequences candidates =
+                Objects.requireNonNull(
+                                fixture.store.engine().bucket(0).reader().lister().selections())
                         .candidatesAt(
                                 0,
                                 /* sequence= */ 0,

@@ -31,7 +31,8 @@ final class FrameCodecTest {
                     0x0BAD_CAFE,
                     0x2122_2324_2526_2728L,
                     0x292A_2B2C_2D2E_2F30L,
-                    new PartitionKey(0x3132_3334_3536_3738L, 0x393A_3B3C_3D3E_3F40L));
+                    new PartitionKey(0x3132_3334_3536_3738L, 0x393A_3B3C_3D3E_3F40L),
+                    /* salt= */ 0);
     private static final List<NewEvent> EVENTS =
             List.of(event("orders", "Placed", "m", "{\"a\":1}"), event("s", "", "", ""));
     private static final EventId[] IDS = {
@@ -128,7 +129,7 @@ final class FrameCodecTest {
                     List.of(new LostEntries.Versions(0x0102L, 0x0304L, 5, 3)));
 
     @Test
-    void encodeLost_matchesGoldenBytes() {
+    void encodeHole_matchesGoldenBytes() {
         String golden =
                 "67082057c93c5ff046524d459800000005000b00000000000900000000000000"
                         + "02000000000000002800000000000000fecaad0b000000000010000000000000"
@@ -136,7 +137,13 @@ final class FrameCodecTest {
                         + "0000000000000000010000000000000002010000000000000403000000000000"
                         + "050000000000000003000000000000000000000000000000";
         ByteBuffer buffer = buffer();
-        new FrameEncoder().encodeLost(buffer, new FrameStamp(SEGMENT, START, START, 47), LOST, 152);
+        new FrameEncoder()
+                .encodeHole(
+                        FrameKind.LOST,
+                        buffer,
+                        new FrameStamp(SEGMENT, START, START, 47),
+                        LOST,
+                        152);
         assertThat(buffer.position() - START).isEqualTo(152);
         assertThat(HexFormat.of().formatHex(buffer.array(), START, START + 152)).isEqualTo(golden);
     }
@@ -144,7 +151,13 @@ final class FrameCodecTest {
     @Test
     void moveTo_lossMarker_decodesLostRange() throws CorruptSegmentException {
         ByteBuffer buffer = buffer();
-        new FrameEncoder().encodeLost(buffer, new FrameStamp(SEGMENT, START, START, 47), LOST, 152);
+        new FrameEncoder()
+                .encodeHole(
+                        FrameKind.LOST,
+                        buffer,
+                        new FrameStamp(SEGMENT, START, START, 47),
+                        LOST,
+                        152);
         FrameReader frame = reader(SEGMENT, buffer.array());
         frame.moveTo(START);
         assertThat(frame.kind()).isEqualTo(FrameKind.LOST);
@@ -268,10 +281,10 @@ final class FrameCodecTest {
                         + "000000002800000000000000260000000000000000000000feff0000d0c0b0a0"
                         + "0100000000000000010000000000000002000000000000000200000000000000"
                         + "0100000000000000";
-        List<Checkpoint.Position> positions =
+        List<SegmentCheckpoint.Position> positions =
                 List.of(
-                        new Checkpoint.Position(3, 0x0102_0304, 9, 2, 40, 38, false),
-                        new Checkpoint.Position(65_534, 0xA0B0_C0D0, 1, 1, 2, 2, true));
+                        new SegmentCheckpoint.Position(3, 0x0102_0304, 9, 2, 40, 38, false),
+                        new SegmentCheckpoint.Position(65_534, 0xA0B0_C0D0, 1, 1, 2, 2, true));
         ByteBuffer buffer = ByteBuffer.allocate(1_024).order(ByteOrder.LITTLE_ENDIAN).position(64);
         new FrameEncoder().encodeCheckpoint(buffer, new FrameStamp(SEGMENT, 64, 0, 0), positions);
         assertThat(HexFormat.of().formatHex(buffer.array(), 64, buffer.position()))

@@ -2,7 +2,7 @@ package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

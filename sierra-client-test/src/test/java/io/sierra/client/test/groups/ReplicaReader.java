@@ -1,21 +1,21 @@
 package io.sierra.client.test.groups;
 
+import io.sierra.groups.GroupManager;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.groups.Groups;
 import io.sierra.server.testing.StoredEvent;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.StreamPage;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.read.StubReader;
 import java.util.List;
 import java.util.Optional;
 
 /** Reads the part of the {@link SharedLog} that has reached one node. */
-final class ReplicaReader implements EventReader {
+final class ReplicaReader implements StubReader {
     private final SharedLog log;
     private final long[] watermarks;
 
@@ -73,14 +73,14 @@ final class ReplicaReader implements EventReader {
 
     /** Lists only the stream of the simulated group. */
     @Override
-    public StreamPage listStreams(StreamRange range, int count, long[] ends) {
-        StreamId id = Groups.streamOf(Setup.GROUP);
+    public StreamListPage listStreams(StreamNameRange range, int count, long[] ends) {
+        StreamId id = GroupManager.streamOf(Setup.GROUP);
         PartitionKey key = id.defaultPartitionKey();
         int partitionId = log.partitioning.partitionOf(key);
         long version = streamVersion(id, key, ends[partitionId]);
         return version < 0 || !range.hasPrefix(id.utf8())
-                ? StreamPage.EMPTY
-                : new StreamPage(
+                ? StreamListPage.EMPTY
+                : new StreamListPage(
                         List.of(
                                 new ListedStream(
                                         id, key, partitionId, version, /* lastNanos= */ 0)),

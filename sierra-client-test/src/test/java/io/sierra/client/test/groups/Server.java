@@ -3,11 +3,11 @@ package io.sierra.client.test.groups;
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedProcess;
-import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.groups.GroupManager;
 import io.sierra.server.connection.EmbeddedFrontEnd;
-import io.sierra.server.groups.Groups;
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.server.internal.StateBudget;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.server.state.StateMemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ final class Server {
     private final CompletableFuture<Services> services = new CompletableFuture<>();
     private boolean isRunning = true;
 
-    private record Services(Groups groups, EmbeddedFrontEnd frontEnd) {}
+    private record Services(GroupManager groups, EmbeddedFrontEnd frontEnd) {}
 
     /** The simulated clock of the process, whose time of day is wrong by a fixed amount. */
     private record SkewedClock(long skewMillis) implements ConsumerClock {
@@ -52,11 +52,11 @@ final class Server {
         this.index = index;
         process.locksPerSwitch = setup.locksPerSwitch();
         process.start(() -> {
-            Groups groups =
-                    new Groups(
+            GroupManager groups =
+                    new GroupManager(
                             new SimulatedNode(log, setup.latencyMillis(), cluster),
                             Duration.ofMillis(setup.timeoutMillis()),
-                            new StateBudget(Long.MAX_VALUE),
+                            new StateMemoryBudget(Long.MAX_VALUE),
                             new SkewedClock(Choices.between(0, setup.skewMillis())));
             services.complete(new Services(groups, new EmbeddedFrontEnd(groups, eventLoop)));
             eventLoop.run();
@@ -80,12 +80,16 @@ final class Server {
                 startMillis,
                 /* address= */ "",
                 /* clientAddress= */ "",
+                /* tlsAddress= */ "",
                 /* version= */ "dev",
                 /* usableBytes= */ 0,
                 /* totalBytes= */ 0,
                 /* wantedNodes= */ 0,
                 /* wantedCopies= */ 0,
-                PROTOCOL);
+                PROTOCOL,
+                /* clockAheadMillis= */ null,
+                /* refusal= */ "",
+                /* lag= */ null);
     }
 
     /** Closes the connections, and lets the groups store their checkpoints. */

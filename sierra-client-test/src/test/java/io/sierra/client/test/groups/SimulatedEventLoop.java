@@ -91,13 +91,13 @@ final class SimulatedEventLoop extends AbstractScheduledEventExecutor implements
         return promise;
     }
 
-    @Deprecated
+    @SuppressWarnings("deprecation") // Netty's interface requires the method
     @Override
     public ChannelFuture register(Channel channel, ChannelPromise promise) {
         throw new UnsupportedOperationException();
     }
 
-    @Deprecated
+    @SuppressWarnings("deprecation") // Netty's interface requires the method
     @Override
     public void shutdown() {
         throw new UnsupportedOperationException();

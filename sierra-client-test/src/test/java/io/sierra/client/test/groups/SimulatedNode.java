@@ -2,11 +2,11 @@ package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.NodeStatus;
-import io.sierra.cluster.subscription.Connectivity;
-import io.sierra.cluster.subscription.Subscriptions;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -21,7 +21,7 @@ final class SimulatedNode implements Node {
     private final int maxLatencyMillis;
     private final Supplier<ClusterStatus> cluster;
     private final ReplicaReader reader;
-    private final Subscriptions subscriptions;
+    private final SubscriptionManager subscriptions;
     private long replicatedSize;
 
     SimulatedNode(SharedLog log, int maxLatencyMillis, Supplier<ClusterStatus> cluster) {
@@ -30,11 +30,12 @@ final class SimulatedNode implements Node {
         this.cluster = cluster;
         this.reader = new ReplicaReader(log);
         this.subscriptions =
-                new Subscriptions(
+                new SubscriptionManager(
                         log.partitioning,
                         reader,
                         this::failureOf,
-                        () -> Connectivity.ALONE,
+                        () -> LeaderConnectivity.ALONE,
+                        this::readBarrier,
                         /* threadCount= */ 1);
         Scheduler.process().start(this::replicate);
     }
@@ -106,7 +107,7 @@ final class SimulatedNode implements Node {
     }
 
     @Override
-    public Subscriptions subscriptions() {
+    public SubscriptionManager subscriptions() {
         return subscriptions;
     }
 

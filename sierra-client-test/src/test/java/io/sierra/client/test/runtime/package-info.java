@@ -1,7 +1,6 @@
 /**
  * Runs the unchanged client or server on a simulated clock, with a seeded thread schedule and a
- * simulated network. Start with {@link io.sierra.client.test.runtime.Scheduler} and {@link
- * io.sierra.client.test.runtime.RewritingClassLoader}.
+ * simulated network. Start with {@link Scheduler} and {@link RewritingClassLoader}.
  */
 @NullMarked
 package io.sierra.client.test.runtime;

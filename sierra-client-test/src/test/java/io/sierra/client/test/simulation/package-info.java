@@ -1,7 +1,4 @@
-/**
- * Simulates the instances of a processor. Start with {@link
- * io.sierra.client.test.simulation.ProcessorSimulation}.
- */
+/** Simulates the instances of a processor. Start with {@link ProcessorSimulation}. */
 @NullMarked
 package io.sierra.client.test.simulation;
 

@@ -4,9 +4,9 @@ import io.sierra.client.Codec;
 import io.sierra.client.Metadata;
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.ClassFingerprint;
+import io.sierra.client.internal.codec.DeepObjectComparator;
+import io.sierra.client.internal.codec.DeepObjectComparator.Strictness;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.client.internal.codec.ValueComparator;
-import io.sierra.client.internal.codec.ValueComparator.Strictness;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,7 +19,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Converts between one kind of state and its snapshots. Immutable. */
+/**
+ * Serializes and deserializes the snapshots of one aggregate state class, and upcasts snapshots of
+ * earlier versions. Immutable.
+ */
 public final class SnapshotFormat<S> {
     /** The key under which an upcaster sees a state that is not a JSON object. */
     private static final String VALUE = "value";
@@ -111,11 +114,11 @@ public final class SnapshotFormat<S> {
 
     /** Returns the path of a field in which two states differ, or null. */
     @Nullable String difference(S state, S other, Strictness strictness) {
-        if (ValueComparator.difference(state, other, strictness) == null) {
+        if (DeepObjectComparator.difference(state, other, strictness) == null) {
             return null;
         }
         List.of(state, other).forEach(codec::encode); // the codec's getters may fill lazy fields
-        return ValueComparator.difference(state, other, strictness);
+        return DeepObjectComparator.difference(state, other, strictness);
     }
 
     /** Like {@link #decode}, but also accepts a fallback snapshot. */

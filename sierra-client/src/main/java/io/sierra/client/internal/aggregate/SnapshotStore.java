@@ -4,8 +4,8 @@ import io.sierra.client.EventQuery;
 import io.sierra.client.RawEvent;
 import io.sierra.client.RefusedException;
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.ValueComparator.Strictness;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.codec.DeepObjectComparator.Strictness;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamGeneration;
@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores snapshots of {@code order-17} as events of the stream {@code order-17~}, under the same
- * partition key. Writes are asynchronous, because a lost snapshot only costs a longer replay.
+ * Loads and saves snapshots of aggregate states. The snapshots of {@code order-17} are events of
+ * the stream {@code order-17~}, under the same partition key. Writes are asynchronous, because a
+ * lost snapshot only costs a longer replay.
  */
 public final class SnapshotStore<S> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -42,9 +43,9 @@ public final class SnapshotStore<S> {
             "skip the versions of other handlers with upcastSnapshots(from, to, change)";
     private static final String CANNOT_TRIM = "old snapshots stay, because the user may not trim";
 
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final Function<ScanTarget, EventQuery<RawEvent>> rawQuery;
-    private final SnapshotHealth health;
+    private final SnapshotFailureTracker health;
     private final int everyEvents;
     private final SnapshotFormat<S> format;
 
@@ -56,13 +57,13 @@ public final class SnapshotStore<S> {
 
     /** Applies the stream's events up to a version, as far as they exist. */
     public interface Replay<S> {
-        VersionedState<S> advance(VersionedState<S> from, long version);
+        AggregateState<S> advance(AggregateState<S> from, long version);
     }
 
     public SnapshotStore(
-            RetryingDispatcher dispatcher,
+            RetryingCommandSender dispatcher,
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
-            SnapshotHealth health,
+            SnapshotFailureTracker health,
             int everyEvents,
             SnapshotFormat<S> format) {
         if (everyEvents < 1) {
@@ -87,23 +88,32 @@ public final class SnapshotStore<S> {
         return Utf8.bytes(SnapshotStreams.of(stream)).length <= StreamId.MAX_LENGTH_BYTES;
     }
 
-    /** Returns the newest snapshot of this kind of state, or null. */
-    public @Nullable VersionedState<S> newest(String stream) {
-        return supports(stream)
-                ? snapshotsOf(stream).search(MAX_SEARCHED, stored -> read(stored, format::decode))
-                : null;
+    /** Returns the newest snapshot of this kind of state, or null if the user can read none. */
+    public @Nullable AggregateState<S> newest(String stream) {
+        if (!supports(stream)) {
+            return null;
+        }
+        try {
+            return snapshotsOf(stream).search(MAX_SEARCHED, stored -> read(stored, format::decode));
+        } catch (RefusedException e) {
+            if (!e.code().equals("NOPERM")) {
+                throw e;
+            }
+            warnOnce("replaying all events, because the user may not read the streams <stream>~");
+            return null;
+        }
     }
 
     /**
      * Returns a snapshot at or after a version, or null. Only this method uses upcasts and fallback
      * snapshots, because a replay is the safer way to a state as long as the events exist.
      */
-    public @Nullable VersionedState<S> covering(
+    public @Nullable AggregateState<S> covering(
             String stream, long leastVersion, Replay<S> replay) {
         if (!supports(stream)) {
             return null;
         }
-        VersionedState<S> found = search(stream, leastVersion, format::decodeAny);
+        AggregateState<S> found = search(stream, leastVersion, format::decodeAny);
         return found == null ? upcast(stream, leastVersion, replay) : found;
     }
 
@@ -111,7 +121,7 @@ public final class SnapshotStore<S> {
      * Returns the newest upcast snapshot, or null. A snapshot version does not identify a handler,
      * so all kinds that the upcasters accept must lead to the same state.
      */
-    private @Nullable VersionedState<S> upcast(String stream, long leastVersion, Replay<S> replay) {
+    private @Nullable AggregateState<S> upcast(String stream, long leastVersion, Replay<S> replay) {
         Collection<StoredSnapshot> kinds = snapshotsOf(stream).newestOfEachKind();
         List<StoredSnapshot> accepted =
                 kinds.stream().filter(stored -> read(stored, format::upcast) != null).toList();
@@ -122,7 +132,7 @@ public final class SnapshotStore<S> {
                 return null;
             }
         }
-        List<VersionedState<S>> candidates =
+        List<AggregateState<S>> candidates =
                 accepted.stream()
                         .filter(stored -> stored.streamVersion() >= leastVersion)
                         .sorted(Comparator.comparingLong(StoredSnapshot::streamVersion).reversed())
@@ -132,8 +142,8 @@ public final class SnapshotStore<S> {
         if (candidates.isEmpty()) {
             return null;
         }
-        VersionedState<S> newest = candidates.get(0);
-        for (VersionedState<S> older : candidates.subList(1, candidates.size())) {
+        AggregateState<S> newest = candidates.get(0);
+        for (AggregateState<S> older : candidates.subList(1, candidates.size())) {
             S replayed = replay.advance(older, newest.version()).state();
             String changed = format.difference(replayed, newest.state(), Strictness.VALUES);
             if (changed != null) {
@@ -146,7 +156,7 @@ public final class SnapshotStore<S> {
         return newest;
     }
 
-    private @Nullable VersionedState<S> search(
+    private @Nullable AggregateState<S> search(
             String stream, long leastVersion, Function<StoredSnapshot, @Nullable S> decoder) {
         return snapshotsOf(stream)
                 .search(
@@ -157,11 +167,11 @@ public final class SnapshotStore<S> {
                                         : read(stored, decoder));
     }
 
-    private @Nullable VersionedState<S> read(
+    private @Nullable AggregateState<S> read(
             StoredSnapshot stored, Function<StoredSnapshot, @Nullable S> decoder) {
         try {
             S state = decoder.apply(stored);
-            return state == null ? null : new VersionedState<>(state, stored.streamVersion());
+            return state == null ? null : new AggregateState<>(state, stored.streamVersion());
         } catch (RuntimeException e) {
             warnOnce(
                     "ignoring an unusable snapshot of version %d: %s"
@@ -181,12 +191,12 @@ public final class SnapshotStore<S> {
         }
         StreamGeneration generation = new EventLookup(dispatcher).generation(stream);
         long least = Math.max(generation.startVersion(), generation.firstRetained() - 1);
-        VersionedState<S> own = search(stream, least, format::decode);
+        AggregateState<S> own = search(stream, least, format::decode);
         if (own == null) {
             return -1;
         }
-        VersionedState<S> replayed =
-                replay.advance(new VersionedState<>(initial, -1), own.version());
+        AggregateState<S> replayed =
+                replay.advance(new AggregateState<>(initial, -1), own.version());
         if (replayed.version() > own.version()) {
             return -1; // the stream has a newer snapshot or generation by now
         }
@@ -215,7 +225,7 @@ public final class SnapshotStore<S> {
             long before,
             long version,
             boolean isMutable,
-            Supplier<VersionedState<S>> state) {
+            Supplier<AggregateState<S>> state) {
         if ((version + 1) / everyEvents <= (before + 1) / everyEvents) {
             return;
         } else if (!supports(stream)) {
@@ -244,11 +254,11 @@ public final class SnapshotStore<S> {
                         });
     }
 
-    private void append(String stream, Supplier<VersionedState<S>> state, Strictness strictness) {
+    private void append(String stream, Supplier<AggregateState<S>> state, Strictness strictness) {
         SnapshotStream snapshots = snapshotsOf(stream);
         long last;
         try {
-            VersionedState<S> known = state.get();
+            AggregateState<S> known = state.get();
             SnapshotFormat.Encoded encoded = format.encode(known.state(), strictness);
             if (encoded.altered() != null) {
                 warnOnce(

@@ -6,7 +6,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamEraser;
@@ -22,7 +22,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The snapshots of one aggregate, which handlers with different kinds of state may share. */
+/**
+ * Searches, appends to and trims the stream that holds the snapshots of one aggregate. Command
+ * handlers with different state classes may share that stream.
+ */
 final class SnapshotStream {
 
     /** The number of old snapshots that are trimmed at once. */
@@ -30,13 +33,13 @@ final class SnapshotStream {
 
     private static final int PAGE_SNAPSHOTS = 16;
 
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final String id;
     private final PartitionKey key;
     private final EventQuery<RawEvent> query;
 
     SnapshotStream(
-            RetryingDispatcher dispatcher,
+            RetryingCommandSender dispatcher,
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
             String aggregate) {
         this.dispatcher = dispatcher;
@@ -98,7 +101,7 @@ final class SnapshotStream {
     /**
      * Trims old snapshots if a batch is due. A trim removes a prefix, so the newest snapshot of
      * another kind is first copied to the end. Does nothing in a store where nothing has expired
-     * yet, because older servers cannot open a trimmed store.
+     * yet, because the first trim changes the format of the store.
      *
      * @param last the version of the snapshot that was just appended
      */

@@ -8,7 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event of a snapshot stream.
+ * An aggregate snapshot as it is stored: an event with the serialized state, and the metadata that
+ * tells whether a command handler can use it.
  *
  * @param streamVersion the version of the last event that the state includes
  * @param version the snapshot version that the application declared

@@ -4,7 +4,10 @@ import io.sierra.client.Recorded;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import java.util.Iterator;
 
-/** Iterates over the events of a stream, and reports which versions the fetched pages covered. */
+/**
+ * An iterator over the events of a stream that also reports the last version fetched and how many
+ * versions were missing, so that a replay can detect expired events.
+ */
 public interface StreamIterator<E> extends Iterator<Recorded<E>> {
     /** Returns the version of the last fetched event, even if erased; -1 if there is none. */
     long lastVersion();

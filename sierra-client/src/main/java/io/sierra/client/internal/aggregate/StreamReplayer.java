@@ -2,7 +2,8 @@ package io.sierra.client.internal.aggregate;
 
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Recorded;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.StreamGeneration;
 import java.util.concurrent.CompletableFuture;
@@ -13,20 +14,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds a state from the events of a stream's current generation. Events expire oldest first, so
- * a read is complete if it finds the state's last event and no gap after it. Only otherwise is the
- * server asked for the stream's generation.
+ * Rebuilds an aggregate's state by replaying the events of its stream's current generation (those
+ * since the stream was last deleted), and falls back on a snapshot if required events have expired.
+ *
+ * <p>Events expire oldest first, so a read is complete if it finds the state's last event and no
+ * gap after it. Only otherwise is the server asked for the stream's generation.
  *
  * @param initial supplies the state before the first event
  * @param covering returns a snapshot at or after the given version, or null
  */
 public record StreamReplayer<S, E>(
         LongFunction<StreamIterator<E>> readFrom,
-        RetryingDispatcher dispatcher,
+        RetryingCommandSender dispatcher,
         String stream,
         Supplier<S> initial,
         BiFunction<S, Recorded<E>, S> evolve,
-        LongFunction<@Nullable VersionedState<S>> covering) {
+        LongFunction<@Nullable AggregateState<S>> covering) {
     private static final long MAX_BACKOFF_MILLIS = 64;
 
     /**
@@ -34,16 +37,16 @@ public record StreamReplayer<S, E>(
      *
      * @throws ExpiredEventsException if required events have expired
      */
-    public VersionedState<S> catchUp(VersionedState<S> known, long version) {
+    public AggregateState<S> catchUp(AggregateState<S> known, long version) {
         return catchUp(known, version, Long.MAX_VALUE);
     }
 
     /** Applies the events after {@code known}, but none after {@code lastVersion}. */
-    public VersionedState<S> catchUp(VersionedState<S> known, long version, long lastVersion) {
+    public AggregateState<S> catchUp(AggregateState<S> known, long version, long lastVersion) {
         long since = System.nanoTime();
         ReadAttempt attempt = new ReadAttempt(known, StreamGeneration.UNTRIMMED);
         for (long pause = 1; ; pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS)) {
-            VersionedState<S> read = attempt.read(lastVersion);
+            AggregateState<S> read = attempt.read(lastVersion);
             StreamGeneration generation = read == null ? attempt.found : attempt.generation;
             long wanted = Math.max(version, attempt.start.version());
             if (read == null) {
@@ -51,11 +54,9 @@ public record StreamReplayer<S, E>(
             } else if (attempt.readUpTo() >= wanted) {
                 return read;
             } else if (System.nanoTime() - since > dispatcher.timeoutNanos()) {
-                throw dispatcher
-                        .exceptions()
-                        .unavailable(
-                                "timed out waiting for a node to return version %d of stream %s"
-                                        .formatted(wanted, stream));
+                throw new UnavailableException(
+                        "timed out waiting for a node to return version %d of stream %s"
+                                .formatted(wanted, stream));
             } else {
                 pause(pause);
                 attempt = new ReadAttempt(read, generation);
@@ -65,7 +66,7 @@ public record StreamReplayer<S, E>(
 
     /** One read of the events after a state, assuming a given stream generation. */
     private final class ReadAttempt {
-        private final VersionedState<S> start;
+        private final AggregateState<S> start;
         private final StreamGeneration generation;
         private final long firstVersion;
         private final StreamIterator<E> pages;
@@ -73,7 +74,7 @@ public record StreamReplayer<S, E>(
         /** The generation that the server last reported. */
         private StreamGeneration found;
 
-        ReadAttempt(VersionedState<S> start, StreamGeneration generation) {
+        ReadAttempt(AggregateState<S> start, StreamGeneration generation) {
             this.start = start;
             this.generation = generation;
             this.found = generation;
@@ -82,7 +83,7 @@ public record StreamReplayer<S, E>(
         }
 
         /** Returns the new state, or null if more events have expired than was assumed. */
-        @Nullable VersionedState<S> read(long lastVersion) {
+        @Nullable AggregateState<S> read(long lastVersion) {
             // Pipelined with the first page, so that a new stream takes only one round trip.
             CompletableFuture<Long> lastAssigned =
                     start.version() < 0
@@ -110,7 +111,7 @@ public record StreamReplayer<S, E>(
                 return null;
             }
             long version = Math.max(start.version(), Math.min(readUpTo(), lastVersion));
-            return new VersionedState<>(
+            return new AggregateState<>(
                     state,
                     version,
                     isEmpty,
@@ -131,17 +132,17 @@ public record StreamReplayer<S, E>(
     }
 
     /** Returns a state of this generation to which its remaining events can be applied. */
-    private VersionedState<S> startingStateIn(
-            StreamGeneration generation, VersionedState<S> known) {
-        VersionedState<S> start =
+    private AggregateState<S> startingStateIn(
+            StreamGeneration generation, AggregateState<S> known) {
+        AggregateState<S> start =
                 known.version() < generation.startVersion()
-                        ? new VersionedState<>(initial.get(), generation.startVersion() - 1)
+                        ? new AggregateState<>(initial.get(), generation.startVersion() - 1)
                         : known;
         long lastExpired = generation.firstRetained() - 1;
-        VersionedState<S> covered =
+        AggregateState<S> covered =
                 start.version() >= lastExpired ? start : covering.apply(lastExpired);
         if (covered == null) {
-            throw dispatcher.exceptions().expiredEvents(stream, start.version() + 1, lastExpired);
+            throw new ExpiredEventsException(stream, start.version() + 1, lastExpired);
         }
         return covered;
     }
@@ -151,9 +152,7 @@ public record StreamReplayer<S, E>(
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw dispatcher
-                    .exceptions()
-                    .unavailable("interrupted while waiting for a node to catch up");
+            throw new UnavailableException("interrupted while waiting for a node to catch up");
         }
     }
 }

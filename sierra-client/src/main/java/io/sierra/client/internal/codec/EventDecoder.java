@@ -7,7 +7,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * What a processor needs of the application's {@link EventTypes}.
+ * The functions with which an event processor deserializes stored events and recognizes those that
+ * it cannot handle. They come from the application's {@link EventTypes}.
  *
  * @param read converts a stored event to an object
  * @param isVisible false for an erased event, unless the application reads raw events

@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Distinguishes a renamed JSON field from a field that was only added or only removed. */
+/**
+ * Compares a stored JSON document with a newly serialized one to detect that a field was probably
+ * renamed: each has a field that the other lacks. A field that was only added or only removed does
+ * not count.
+ */
 public final class RenamedFieldDetector {
     private RenamedFieldDetector() {}
 

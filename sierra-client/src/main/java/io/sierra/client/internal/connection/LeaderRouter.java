@@ -17,17 +17,17 @@ final class LeaderRouter {
     private static final int UNKNOWN = -1;
 
     private final NodeDiscovery discovery;
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
 
     /** The leader's node index, by partition. */
     private final AtomicIntegerArray leaders;
 
     /** The session that received the last append, by partition. */
-    private final AtomicReferenceArray<@Nullable NodeSession> lastUsed;
+    private final AtomicReferenceArray<@Nullable NodeConnectionPool> lastUsed;
 
-    private final Map<NodeAddress, NodeSession> sessions = new ConcurrentHashMap<>();
+    private final Map<NodeAddress, NodeConnectionPool> sessions = new ConcurrentHashMap<>();
 
-    LeaderRouter(NodeDiscovery discovery, RetryingDispatcher dispatcher, int partitions) {
+    LeaderRouter(NodeDiscovery discovery, RetryingCommandSender dispatcher, int partitions) {
         this.discovery = discovery;
         this.dispatcher = dispatcher;
         this.leaders = new AtomicIntegerArray(partitions);
@@ -44,41 +44,37 @@ final class LeaderRouter {
      * @param keyHash the hash of the append's partition key
      * @param current the session to use if the leader is unknown or unreachable
      */
-    NodeSession choose(int keyHash, NodeSession current) {
+    NodeConnectionPool choose(int keyHash, NodeConnectionPool current) {
         int partition = keyHash % leaders.length();
-        NodeSession last = lastUsed.get(partition);
+        NodeConnectionPool last = lastUsed.get(partition);
         if (last != null && last.hasAppendsInFlight(keyHash)) {
             return last;
         }
-        NodeSession chosen = sessionOf(leaders.get(partition), current);
+        NodeConnectionPool chosen = sessionOf(leaders.get(partition), current);
         lastUsed.lazySet(partition, chosen);
         return chosen;
     }
 
-    /**
-     * Chooses the current session if it has a replica and needs no barrier, and else the leader.
-     */
-    NodeSession chooseForRead(RemoteCall<?> call, NodeSession current) {
+    /** Chooses the current session if it has a replica, and else the leader. */
+    NodeConnectionPool chooseForRead(RemoteCall<?> call, NodeConnectionPool current) {
         int partition = call.scope % leaders.length();
         List<Integer> voters = discovery.map().votersOf(partition);
         boolean isReplica =
                 voters.isEmpty()
                         || voters.stream().map(discovery::addressOf).anyMatch(current.node::equals);
-        return isReplica && !current.isBehind(partition)
-                ? current
-                : sessionOf(leaders.get(partition), current);
+        return isReplica ? current : sessionOf(leaders.get(partition), current);
     }
 
     int partitions() {
         return leaders.length();
     }
 
-    private NodeSession sessionOf(int leader, NodeSession current) {
+    private NodeConnectionPool sessionOf(int leader, NodeConnectionPool current) {
         NodeAddress address = discovery.addressOf(leader);
         if (address == null || address.equals(current.node)) {
             return current;
         }
-        NodeSession known = sessions.computeIfAbsent(address, dispatcher::newSession);
+        NodeConnectionPool known = sessions.computeIfAbsent(address, dispatcher::newSession);
         if (known.isClosed()) {
             forget(known);
             return current;
@@ -94,12 +90,12 @@ final class LeaderRouter {
     }
 
     /** Stops using a session, but keeps its node as the leader for a new session. */
-    void stopUsing(NodeSession session) {
+    void stopUsing(NodeConnectionPool session) {
         sessions.remove(session.node, session);
     }
 
     /** Stops using a failed session, and forgets which partitions its node leads. */
-    void forget(NodeSession session) {
+    void forget(NodeConnectionPool session) {
         if (sessions.remove(session.node, session)) {
             for (int id = 0; id < leaders.length(); id++) {
                 int leader = leaders.get(id);
@@ -111,7 +107,7 @@ final class LeaderRouter {
     }
 
     /** Returns true if appends may be routed to this session. */
-    boolean uses(NodeSession session) {
+    boolean uses(NodeConnectionPool session) {
         return sessions.get(session.node) == session;
     }
 }

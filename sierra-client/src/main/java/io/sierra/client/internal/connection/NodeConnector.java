@@ -1,5 +1,6 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.resp.MinimumServerVersion;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.TlsSockets;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param discovers false to use only the listed addresses
  * @param processes the server process that must answer at each discovered address
  * @param members decides which nodes belong to the client's cluster
- * @param barriers the read barriers of each node
+ * @param readModes decides how each connection reads
  */
 public record NodeConnector(
         @Nullable SSLContext tls,
@@ -43,8 +45,8 @@ public record NodeConnector(
         Map<String, InetAddress> lastUsed,
         boolean discovers,
         Map<NodeAddress, String> processes,
-        ClusterMembers members,
-        ReadBarriers.Registry barriers) {
+        ClusterIdVerifier members,
+        ReadMode.Selector readModes) {
     static final int TIMEOUT_MILLIS = 3_000;
 
     /** The TCP keepalive time. Shorter than load balancers' idle timeouts (usually minutes). */
@@ -60,9 +62,9 @@ public record NodeConnector(
             Socket socket,
             int partitions,
             int index,
-            ReadBarriers barriers) {}
+            ReadMode readMode) {}
 
-    /** Thrown if a node permanently rejects the handshake, for example for a wrong password. */
+    /** Thrown if the handshake fails permanently, as for a wrong password or a too old node. */
     public static final class LoginRejectedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -79,6 +81,7 @@ public record NodeConnector(
             String name,
             List<NodeAddress> nodes,
             boolean discovers,
+            boolean readsLocally,
             @Nullable String clusterId) {
         UnreachableNodeTracker unreachable = new UnreachableNodeTracker(nodes);
         return new NodeConnector(
@@ -90,8 +93,8 @@ public record NodeConnector(
                 new ConcurrentHashMap<>(),
                 discovers,
                 new ConcurrentHashMap<>(),
-                new ClusterMembers(nodes, unreachable::isReachable, clusterId),
-                new ReadBarriers.Registry());
+                new ClusterIdVerifier(nodes, unreachable::isReachable, clusterId),
+                new ReadMode.Selector(readsLocally));
     }
 
     /** Connects and authenticates, allowing {@link #TIMEOUT_MILLIS} for each step. */
@@ -155,17 +158,22 @@ public record NodeConnector(
             RespConnection connection = new RespConnection(socket, secured);
             RespValue hello = hello(connection);
             int partitions = partitionsOf(hello);
+            Optional<RespValue.Failed> tooOld = MinimumServerVersion.check(connection);
+            if (tooOld.isPresent()) {
+                throw new LoginRejectedException(tooOld.get().message());
+            }
             if (!members.isListed(node)
-                    && !ClusterMap.of(connection, tls != null)
+                    && !ClusterTopologySnapshot.of(connection, tls != null)
                             .isReportedBy(processes.getOrDefault(node, ""))) {
                 throw new IOException("the node has restarted, or another server has its address");
             }
             int index = indexOf(hello);
-            ReportedCluster cluster = ReportedCluster.of(index, textOf(hello, "cluster_id"));
-            members.admit(node, index, cluster, socket);
+            ReportedClusterIdentity cluster =
+                    ReportedClusterIdentity.of(index, textOf(hello, "cluster_id"));
+            members.admit(node, cluster, socket);
+            ReadMode readMode = readModes.select(connection, hello.asDictionary());
             socket.setSoTimeout(0);
-            ReadBarriers ofNode = barriers.of(index, textOf(hello, "peer_id"), partitions);
-            return new OpenedConnection(connection, socket, partitions, index, ofNode);
+            return new OpenedConnection(connection, socket, partitions, index, readMode);
         } catch (SSLPeerUnverifiedException e) {
             socket.close();
             throw new LoginRejectedException("TLS handshake failed: " + e.getMessage());

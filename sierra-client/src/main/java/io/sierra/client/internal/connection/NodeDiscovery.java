@@ -27,7 +27,7 @@ final class NodeDiscovery {
 
     private final List<NodeAddress> listed;
     private final NodeConnector connector;
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
 
     // The addresses that have worked, by node index.
     private final Map<Integer, NodeAddress> configured = new ConcurrentHashMap<>();
@@ -41,20 +41,17 @@ final class NodeDiscovery {
     /** Timer thread only. */
     private long refreshedNanos = System.nanoTime() - MIN_INTERVAL_NANOS;
 
-    @Published private volatile Maps maps = new Maps(ClusterMap.NONE, ClusterMap.NONE);
-
-    /** The newest map is used for routing only once read barriers are known to be permitted. */
-    private record Maps(ClusterMap newest, ClusterMap routing) {}
+    @Published private volatile ClusterTopologySnapshot map = ClusterTopologySnapshot.NONE;
 
     NodeDiscovery(
-            List<NodeAddress> listed, NodeConnector connector, RetryingDispatcher dispatcher) {
+            List<NodeAddress> listed, NodeConnector connector, RetryingCommandSender dispatcher) {
         this.listed = listed;
         this.connector = connector;
         this.dispatcher = dispatcher;
     }
 
-    ClusterMap map() {
-        return maps.routing();
+    ClusterTopologySnapshot map() {
+        return map;
     }
 
     /** Returns the listed addresses, followed by the discovered addresses. */
@@ -66,27 +63,6 @@ final class NodeDiscovery {
     @Nullable NodeAddress addressOf(int index) {
         NodeAddress address = configured.get(index);
         return address != null ? address : advertised.get(index);
-    }
-
-    /**
-     * Returns true if a partition appears to have lost its quorum, so that a read barrier would
-     * fail. Without a map, unreachable addresses prove nothing until a barrier has failed.
-     */
-    boolean lacksQuorum(int partition, boolean hasBarrierFailed) {
-        ClusterMap known = maps.newest();
-        boolean lacks =
-                known.votersOf(partition).isEmpty()
-                        ? hasBarrierFailed
-                                && connector.unreachable().areMostListedNodesUnreachable()
-                        : known.lacksQuorum(
-                                partition,
-                                node ->
-                                        addressOf(node) != null
-                                                || connector.members().isConnectedTo(node));
-        if (lacks || hasBarrierFailed) {
-            refreshSoon(); // the quorum may have changed since the last map
-        }
-        return lacks;
     }
 
     void onConnected(NodeAddress address, int index) {
@@ -135,10 +111,10 @@ final class NodeDiscovery {
         if (!connector.discovers() || sources.stream().distinct().noneMatch(this::fetchMap)) {
             return;
         }
-        ClusterMap map = map();
-        map.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
-        advertised.keySet().retainAll(map.nodes().keySet());
-        map.nodes()
+        ClusterTopologySnapshot known = map;
+        known.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
+        advertised.keySet().retainAll(known.nodes().keySet());
+        known.nodes()
                 .forEach((index, node) -> {
                     NodeAddress used = addressOf(index);
                     if (used != null && !node.isUp() && !listed.contains(used)) {
@@ -186,15 +162,14 @@ final class NodeDiscovery {
             NodeConnector.OpenedConnection opened = connector.open(address);
             try (RespConnection connection = opened.connection()) {
                 opened.socket().setSoTimeout(NodeConnector.TIMEOUT_MILLIS);
-                ClusterMap fetched = ClusterMap.of(connection, connector.tls() != null);
+                ClusterTopologySnapshot fetched =
+                        ClusterTopologySnapshot.of(connection, connector.tls() != null);
                 if (fetched.reporter() >= 0 && !fetched.isUp(fetched.reporter())) {
                     return false; // a fenced node cannot speak for the cluster
                 }
-                // Published first, because the permission check may time out without a quorum.
-                maps = new Maps(fetched, map());
-                if (map().reporter() >= 0
-                        || (fetched.reporter() >= 0 && permitsBarriers(connection))) {
-                    maps = new Maps(fetched, fetched);
+                if (map.reporter() >= 0
+                        || (fetched.reporter() >= 0 && allowsCurrentReads(opened))) {
+                    map = fetched;
                 }
                 return true;
             }
@@ -203,10 +178,14 @@ final class NodeDiscovery {
         }
     }
 
-    /** Checks the permission for read barriers, which reading from several nodes requires. */
-    private static boolean permitsBarriers(RespConnection connection) throws IOException {
-        return !(connection.call("EPSEQ", 0) instanceof RespValue.Failed error
-                && RetryingDispatcher.isPermanent(error.message()));
+    /** Checks that reads can be current, which reading from several nodes requires. */
+    private static boolean allowsCurrentReads(NodeConnector.OpenedConnection opened)
+            throws IOException {
+        if (!opened.readMode().isLegacy()) {
+            return true;
+        }
+        return !(opened.connection().call("EPSEQ", 0) instanceof RespValue.Failed error
+                && RetryingCommandSender.isPermanent(error.message()));
     }
 
     private void probe(NodeAddress address) {

@@ -1,15 +1,15 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
-import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +19,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,12 +29,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class PipelinedConnection {
     private static final String ABORTED = "EXECABORT ";
+    private static final byte[] READWRITE = RespConnection.encode(List.of("READWRITE"));
+    private static final byte[] READONLY = RespConnection.encode(List.of("READONLY"));
 
     /** Callers block while more than this many bytes are buffered. */
     private static final int MAX_BUFFERED_BYTES = 16 << 20;
 
     /** How long a busy connection may be silent before it is considered dropped. */
     private static final long BUSY_SILENCE_NANOS = 5_000_000_000L;
+
+    /** Replaces the other limits for a trim, which can wait six seconds for consumer groups. */
+    private static final long WAITING_SILENCE_NANOS = 8_000_000_000L;
 
     private static final int INITIAL_BUFFER_BYTES = 1 << 13;
 
@@ -43,7 +49,7 @@ final class PipelinedConnection {
     /** The most bytes written to the socket at once. */
     private static final int SLICE_BYTES = 1 << 18;
 
-    private final NodeSession session;
+    private final NodeConnectionPool session;
     private final String name;
     private final Object lock = new Object();
 
@@ -68,14 +74,14 @@ final class PipelinedConnection {
 
     private @Nullable IOException closeReason;
 
-    /** The barriers of the connected node; null until the connection is open. */
-    @Published private volatile @Nullable ReadBarriers barriers;
+    /** The result of the handshake; null until the connection is open. Guarded by lock. */
+    private @Nullable OpenedConnection node;
 
     /** The unanswered barriers, or null. Written under the lock. */
     @Published private volatile @Nullable SentBarriers sentBarriers;
 
     /** The barriers of the first {@code calls} held calls, which share one round trip. */
-    private record SentBarriers(SentCall before, int calls, List<ReadBarriers.Barrier> barriers) {}
+    private record SentBarriers(SentCall before, int calls, BarrierRound round) {}
 
     /** Written by the reader thread. */
     @Published private volatile LastActivity lastActivity = LastActivity.now(/* isReply= */ false);
@@ -93,16 +99,10 @@ final class PipelinedConnection {
         }
     }
 
-    PipelinedConnection(NodeSession session, String name) {
+    PipelinedConnection(NodeConnectionPool session, String name) {
         this.session = session;
         this.name = name;
-        start(this::connectAndRead, name);
-    }
-
-    private static void start(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.start(name, this::connectAndRead);
     }
 
     /**
@@ -144,38 +144,36 @@ final class PipelinedConnection {
         }
     }
 
-    /**
-     * Buffers calls up to the next barriers. A node would not delay a read that is pipelined after
-     * them.
-     */
+    /** Buffers the held calls, up to the first read that must wait. */
     private void release() {
         while (!held.isEmpty()) {
             SentCall next = held.element();
-            if (next.call().needsBarriers) {
-                ReadBarriers ofNode = barriers;
-                if (ofNode == null) {
-                    return; // only the handshake shows which node the connection leads to
-                }
-                if (!ofNode.before(next.call(), session::lacksQuorum).isEmpty()
-                        && addBarriers(next, ofNode)) {
-                    return;
-                }
+            OpenedConnection opened = node;
+            if (opened == null && next.call().isPlainRead) {
+                return; // only the handshake shows how the connection reads
             }
-            add(held.remove(), next.call().command);
+            if (opened != null && opened.readMode().needsBarriers(next.call())) {
+                addBarriers(next, opened);
+                return;
+            }
+            held.remove();
+            if (opened != null && opened.readMode().needsSwitch(next.call())) {
+                add(next, READWRITE);
+                add(next, next.call().command);
+                add(next, READONLY);
+            } else {
+                add(next, next.call().command);
+            }
         }
     }
 
-    /** Buffers the barriers of all held calls. Returns false if they need none. */
-    private boolean addBarriers(SentCall first, ReadBarriers ofNode) {
-        Map<Integer, ReadBarriers.Barrier> needed = new HashMap<>();
-        for (SentCall sent : held) {
-            ofNode.before(sent.call(), session::lacksQuorum)
-                    .forEach(barrier -> needed.put(barrier.partition(), barrier));
-        }
-        List<ReadBarriers.Barrier> all = List.copyOf(needed.values());
-        sentBarriers = all.isEmpty() ? null : new SentBarriers(first, held.size(), all);
-        all.forEach(barrier -> add(first, barrier.command()));
-        return !all.isEmpty();
+    /** Buffers the barriers of all held calls. */
+    private void addBarriers(SentCall first, OpenedConnection opened) {
+        List<? extends RemoteCall<?>> reads =
+                held.stream().map(SentCall::call).filter(opened.readMode()::needsBarriers).toList();
+        BarrierRound round = new BarrierRound(reads, opened.partitions());
+        sentBarriers = new SentBarriers(first, held.size(), round);
+        round.commands().forEach(command -> add(first, command));
     }
 
     private void add(SentCall sent, byte[] command) {
@@ -196,20 +194,20 @@ final class PipelinedConnection {
 
     private void connectAndRead() {
         try {
-            NodeConnector.OpenedConnection node = session.open();
-            RespConnection opened = node.connection();
+            OpenedConnection handshake = session.open();
+            RespConnection opened = handshake.connection();
             if (!connection.complete(Optional.of(opened))) {
                 opened.close();
                 return;
             }
             lastActivity = LastActivity.now(/* isReply= */ false);
             synchronized (lock) {
-                barriers = node.barriers();
+                node = handshake;
                 release();
             }
-            start(() -> write(opened), name + "-writer");
+            DaemonThreads.start(name + "-writer", () -> write(opened));
             while (true) {
-                readReply(opened.reader(), node.barriers());
+                readReply(opened.reader(), handshake.readMode());
             }
         } catch (IOException e) {
             close(e);
@@ -287,7 +285,7 @@ final class PipelinedConnection {
         }
     }
 
-    private void readReply(RespReader in, ReadBarriers ofNode) throws IOException {
+    private void readReply(RespReader in, ReadMode mode) throws IOException {
         int kind = in.peek();
         lastActivity = LastActivity.now(/* isReply= */ true); // before the caller can send again
         if (kind == '>') {
@@ -301,14 +299,20 @@ final class PipelinedConnection {
         }
         SentBarriers pending = sentBarriers;
         if (pending != null && pending.before().equals(sent)) {
-            readBarriers(pending, in, ofNode);
-            return;
+            readBarriers(pending, in, mode);
+        } else if (mode.needsSwitch(sent.call())) {
+            in.skip(); // READWRITE
+            readResult(sent, in);
+            in.skip(); // READONLY
+        } else {
+            readResult(sent, in);
         }
+    }
+
+    private void readResult(SentCall sent, RespReader in) throws IOException {
         RemoteCall<?> call = sent.call();
         String first = call.readLeadingReplies(in);
-        boolean isError = in.peek() == '-';
-        ofNode.onReply(call);
-        if (isError) {
+        if (in.peek() == '-') {
             String last = in.error();
             reject(sent, first == null ? withoutAbort(last) : first);
             return;
@@ -318,9 +322,6 @@ final class PipelinedConnection {
         } catch (ProtocolException e) {
             session.onUnreadable(call, e); // a retry would not help
             throw e;
-        }
-        if (call.sequence >= 0) {
-            ofNode.onCommitted(call.scope, call.sequence);
         }
         if (inFlight.remove(sent)) {
             session.onReply(call);
@@ -337,34 +338,22 @@ final class PipelinedConnection {
      * Consumes the replies to a round of barriers. Rejects the calls whose barrier has failed
      * temporarily, and sends the other calls of the round.
      */
-    private void readBarriers(SentBarriers pending, RespReader in, ReadBarriers ofNode)
+    private void readBarriers(SentBarriers pending, RespReader in, ReadMode mode)
             throws IOException {
-        Map<ReadBarriers.Barrier, String> failed = new HashMap<>();
-        for (ReadBarriers.Barrier barrier : pending.barriers()) {
-            RespValue reply = in.read();
-            // A user without the permission for barriers would otherwise send one before each read.
-            if (!(reply instanceof RespValue.Failed error) || error.code().equals("NOPERM")) {
-                ofNode.onPassed(barrier);
-                ofNode.onCommitted(
-                        barrier.partition(),
-                        reply instanceof RespValue.Int last ? last.value() : -1);
-            } else if (RetryingDispatcher.isRetryable(error.message())) {
-                ofNode.onFailed(barrier);
-                failed.put(barrier, error.message());
-            }
-        }
+        pending.round().readReplies(in);
         Map<SentCall, String> rejected = new LinkedHashMap<>();
         synchronized (lock) {
             sentBarriers = null;
             for (int i = 0; i < pending.calls(); i++) {
                 SentCall next = held.remove();
-                failed.forEach((barrier, error) -> {
-                    if (ofNode.concerns(barrier, next.call())) {
-                        rejected.put(next, error);
-                    }
-                });
-                if (!rejected.containsKey(next)) {
+                String failure =
+                        mode.needsBarriers(next.call())
+                                ? pending.round().failureOf(next.call())
+                                : null;
+                if (failure == null) {
                     add(next, next.call().command);
+                } else {
+                    rejected.put(next, failure);
                 }
             }
             release();
@@ -395,11 +384,6 @@ final class PipelinedConnection {
         }
     }
 
-    boolean isBehind(int partition) {
-        ReadBarriers ofNode = barriers;
-        return ofNode != null && ofNode.isBehind(partition);
-    }
-
     boolean isIdle() {
         return inFlight.isEmpty();
     }
@@ -420,21 +404,26 @@ final class PipelinedConnection {
     boolean isSilent() {
         SentCall oldest = inFlight.peek();
         LastActivity activity = lastActivity;
+        return oldest != null
+                && activity.isReply()
+                && silentNanos(System.nanoTime()) > maxSilenceNanos(oldest, activity);
+    }
+
+    private static long maxSilenceNanos(SentCall oldest, LastActivity activity) {
+        if (oldest.call().mayWait) {
+            return WAITING_SILENCE_NANOS;
+        }
         // Idle connections get dropped silently; on a busy one, the node is more likely just slow.
-        boolean wasIdle = oldest != null && oldest.nanos() - activity.nanos() > 0;
-        return activity.isReply()
-                && silentNanos(System.nanoTime())
-                        > (wasIdle
-                                ? RetryingDispatcher.HEALTH_CHECK_AFTER_NANOS
-                                : BUSY_SILENCE_NANOS);
+        boolean wasIdle = oldest.nanos() - activity.nanos() > 0;
+        return wasIdle ? RetryingCommandSender.HEALTH_CHECK_AFTER_NANOS : BUSY_SILENCE_NANOS;
     }
 
     /** Returns the calls that are safe to resend. Each is returned once, and stays in flight. */
-    List<RemoteCall<?>> takeResendable() {
+    List<RemoteCall<?>> takeResendable(Predicate<RemoteCall<?>> filter) {
         List<RemoteCall<?>> unanswered = new ArrayList<>();
         for (SentCall sent : inFlight) {
             RemoteCall<?> call = sent.call();
-            if (call.keyHash != RemoteCall.UNKNOWN && !call.wasResent) {
+            if (call.keyHash != RemoteCall.UNKNOWN && !call.wasResent && filter.test(call)) {
                 call.wasResent = true;
                 call.mayHaveExecuted = true;
                 unanswered.add(call);
@@ -451,12 +440,14 @@ final class PipelinedConnection {
     }
 
     /** Fails calls that have timed out. Their replies are still consumed when they arrive. */
-    void expire(RetryingDispatcher dispatcher, long now) {
+    void expire(RetryingCommandSender dispatcher, long now) {
         for (SentCall sent : inFlight) {
             RemoteCall<?> call = sent.call();
             if (now - call.startedNanos > dispatcher.timeoutNanos() && !call.result.isDone()) {
                 call.mayHaveExecuted = true;
-                dispatcher.fail(call, "timed out waiting for a reply");
+                String rejection = call.lastRejection;
+                String cause = rejection == null ? "" : " after \"" + rejection + "\"";
+                dispatcher.fail(call, "timed out waiting for a reply" + cause);
             }
         }
     }

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** An encoded command with its reply future and the state of its retries. */
+/**
+ * A request from the client to the server: the encoded command, the future for its reply, and the
+ * state of its retries.
+ */
 public final class RemoteCall<T> {
     /** Value of {@link #keyHash} for a call that changes nothing. */
     public static final int READ = -1;
@@ -25,12 +28,10 @@ public final class RemoteCall<T> {
     /** Value of {@link #scope} for a call that may concern any partition. */
     public static final int ANY_PARTITION = -1;
 
-    private static final int NO_PARTITION = -2;
-
-    /** The reads that a node answers without asking the leader. */
-    private static final Pattern READS =
+    /** The reads that are local in some modes. Polls are not among them: they may always lag. */
+    private static final Pattern PLAIN_READS =
             Pattern.compile(
-                    "E(GET|P?SCAN|STREAMS|COUNT|FEED|LATERS)|X(LEN|READ|(REV)?RANGE|INFO)|DBSIZE|EXISTS|GET|TYPE|TTL|SCAN|KEYS");
+                    "E(GET|P?SCAN|STREAMS|COUNT|LATERS)|X(LEN|(REV)?RANGE|INFO)|DBSIZE|EXISTS|GET|TYPE|TTL|SCAN|KEYS");
 
     /** Decodes a successful reply. */
     @FunctionalInterface
@@ -46,8 +47,14 @@ public final class RemoteCall<T> {
     /** The key hash or id of the partition that the call concerns. Set before the call starts. */
     int scope;
 
-    /** True if the call must see everything that earlier replies have shown. */
-    boolean needsBarriers;
+    /** True for one of the {@link #PLAIN_READS}. Set before the call starts. */
+    boolean isPlainRead;
+
+    /** True if the result goes to the application, so that {@link ReadMode} lets it be local. */
+    boolean isQuery;
+
+    /** True if the server may hold the call for several seconds. Set before the call starts. */
+    boolean mayWait;
 
     final long startedNanos = System.nanoTime();
     final CompletableFuture<T> result = new CompletableFuture<>();
@@ -57,8 +64,14 @@ public final class RemoteCall<T> {
     /** True once any attempt may have taken effect. Any thread may set it; it is never cleared. */
     @Published volatile boolean mayHaveExecuted;
 
-    /** When the current session first rejected this call. Timer thread only. */
-    long firstRejectedNanos;
+    /**
+     * When the current session first rejected this call, or 0. A read counts from its start,
+     * because a node that is cut off may take most of the timeout to reject it. Timer thread only.
+     */
+    long unservedSinceNanos;
+
+    /** The last temporary error of any attempt, or null. Any thread may set it. */
+    @Published volatile @Nullable String lastRejection;
 
     /** True once a copy was sent to bypass a blocked connection. Timer thread only. */
     boolean hasBypassed;
@@ -71,9 +84,6 @@ public final class RemoteCall<T> {
      * reply. If two copies of the call get replies, either index will do.
      */
     public int leader = -1;
-
-    /** The partition sequence of an append's last event, or -1. Used like {@link #leader}. */
-    public long sequence = -1;
 
     /** The number of attempts so far. Accessed by one thread at a time. */
     int attempts;
@@ -91,30 +101,58 @@ public final class RemoteCall<T> {
         this.command = command;
         this.keyHash = keyHash;
         this.repliesBefore = repliesBefore;
-        this.scope = keyHash >= 0 ? keyHash : NO_PARTITION;
+        this.scope = keyHash >= 0 ? keyHash : ANY_PARTITION;
         this.decoder = decoder;
+        this.unservedSinceNanos = keyHash == READ ? startedNanos : 0;
+    }
+
+    /** Returns the call for one command. */
+    public static <T> RemoteCall<T> of(List<Object> words, int keyHash, Decoder<T> decoder) {
+        return new RemoteCall<>(RespConnection.encode(words), keyHash, decoder);
+    }
+
+    /**
+     * Like {@link #of}, for a command that the server may hold for several seconds. Later appends
+     * can overtake the command, so the caller must wait for its result.
+     */
+    public static <T> RemoteCall<T> waiting(List<Object> words, int keyHash, Decoder<T> decoder) {
+        RemoteCall<T> call = of(words, keyHash, decoder);
+        call.mayWait = true;
+        return call;
     }
 
     /** Returns a read of the partition with this key hash or id, or of {@link #ANY_PARTITION}. */
     public static <T> RemoteCall<T> read(List<Object> words, int scope, Decoder<T> decoder) {
-        RemoteCall<T> call = new RemoteCall<>(RespConnection.encode(words), READ, decoder);
+        RemoteCall<T> call = of(words, READ, decoder);
         call.scope = scope;
-        call.needsBarriers = READS.matcher(words.get(0).toString()).matches();
+        call.isPlainRead = PLAIN_READS.matcher(words.get(0).toString()).matches();
+        return call;
+    }
+
+    /** Like {@link #read}, but local if the connection reads locally. */
+    public static <T> RemoteCall<T> query(List<Object> words, int scope, Decoder<T> decoder) {
+        RemoteCall<T> call = read(words, scope, decoder);
+        call.isQuery = true;
         return call;
     }
 
     /** Returns the call for a command of the application. */
     public static RemoteCall<RespValue> raw(List<Object> words, int keyHash) {
-        RemoteCall<RespValue> call =
-                new RemoteCall<>(RespConnection.encode(words), keyHash, RespReader::read);
+        RemoteCall<RespValue> call = of(words, keyHash, RespReader::read);
         String name = words.get(0).toString().toUpperCase(Locale.ROOT);
-        call.scope = name.equals("PING") || name.equals("INFO") ? NO_PARTITION : ANY_PARTITION;
-        call.needsBarriers = READS.matcher(name).matches();
+        call.isPlainRead =
+                PLAIN_READS.matcher(name).matches()
+                        && !"CONSISTENT".equals(words.get(words.size() - 1));
+        call.isQuery = true;
         return call;
     }
 
     boolean isAppend() {
         return keyHash >= 0;
+    }
+
+    boolean isRead() {
+        return keyHash == READ || isPlainRead;
     }
 
     /** Returns true if events may have been stored although the call failed. */

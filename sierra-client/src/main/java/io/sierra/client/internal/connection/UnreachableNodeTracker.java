@@ -77,10 +77,6 @@ public final class UnreachableNodeTracker {
         return !findings.reasons().containsKey(listed);
     }
 
-    boolean areMostListedNodesUnreachable() {
-        return 2 * findings.reasons().size() > nodes.size();
-    }
-
     boolean isAnyListedNodeReachable() {
         return findings.reasons().size() < nodes.size();
     }

@@ -3,8 +3,7 @@ package io.sierra.client.internal.group;
 import static io.sierra.client.internal.group.PendingEntry.elementsOf;
 
 import io.sierra.client.RefusedException;
-import io.sierra.client.internal.connection.ExceptionFactory;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -25,19 +24,13 @@ final class ConsumerConnection {
     private static final String RETRY = "retry";
 
     private final RespConnection server;
-    private final ExceptionFactory exceptions;
     private final ConsumerGroupSettings settings;
     private final String stream;
     private final String group;
     private final String consumer;
 
-    ConsumerConnection(
-            RespConnection server,
-            ExceptionFactory exceptions,
-            ConsumerGroupSettings settings,
-            String consumer) {
+    ConsumerConnection(RespConnection server, ConsumerGroupSettings settings, String consumer) {
         this.server = server;
-        this.exceptions = exceptions;
         this.settings = settings;
         this.stream = settings.stream;
         this.group = settings.group;
@@ -50,8 +43,8 @@ final class ConsumerConnection {
 
     private RespValue requireSuccess(RespValue reply) throws IOException {
         if (reply instanceof RespValue.Failed rejection) {
-            if (RetryingDispatcher.isPermanent(rejection.message())) {
-                throw exceptions.refused(rejection.message());
+            if (RetryingCommandSender.isPermanent(rejection.message())) {
+                throw new RefusedException(rejection.message());
             }
             throw new IOException(rejection.message());
         }
@@ -132,17 +125,15 @@ final class ConsumerConnection {
         if (in.peek() != '%') {
             throw new ProtocolException("unexpected reply: " + requireSuccess(in.read()));
         }
-        StoredEvent event = null;
+        List<StoredEvent> events = List.of();
         for (long fields = in.number(); fields > 0; fields--) {
             if (in.text().equals("events")) {
-                for (long events = in.number(); events > 0; events--) {
-                    event = StoredEvent.read(in);
-                }
+                events = StoredEvent.readAll(in);
             } else {
                 in.skip();
             }
         }
-        return event == null ? readById(entry) : event;
+        return events.isEmpty() ? readById(entry) : events.get(0);
     }
 
     /** Reads an event of a stream with a custom partition key, which {@code ESCAN} would need. */
@@ -206,7 +197,7 @@ final class ConsumerConnection {
             acknowledge(entry); // the entry is pending again if the group was rewound
             return null;
         }
-        if (RetryingDispatcher.isRetryable(rejection)) {
+        if (RetryingCommandSender.isRetryable(rejection)) {
             throw new IOException(rejection);
         }
         return rejection;

@@ -1,5 +1,6 @@
 package io.sierra.client.internal.group;
 
+import io.sierra.client.RefusedException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
@@ -13,7 +14,6 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -60,11 +60,6 @@ final class GroupConsumer {
     /** The outcome that no node has acknowledged yet. It is resent after a reconnect. */
     private @Nullable OutcomeReport unreported;
 
-    /**
-     * Receives the partition and sequence of each event, so that the handler's reads see the event.
-     */
-    private BiConsumer<Integer, Long> onDelivery = (partition, sequence) -> {};
-
     GroupConsumer(
             ClientContext context,
             ConsumerGroupSettings settings,
@@ -107,13 +102,12 @@ final class GroupConsumer {
             OpenedConnection opened = context.connector().open(node);
             try (RespConnection connection = opened.connection()) {
                 opened.socket().setSoTimeout(READ_TIMEOUT_MILLIS);
-                onDelivery = opened.barriers()::onDelivery;
-                work(new ConsumerConnection(connection, context.exceptions(), settings, name));
+                work(new ConsumerConnection(connection, settings, name));
             }
         } catch (IOException e) {
             if (e instanceof NodeConnector.LoginRejectedException
                     && context.connector().unreachable().isLoginRejected()) {
-                throw context.exceptions().refused(String.valueOf(e.getMessage()));
+                throw new RefusedException(String.valueOf(e.getMessage()));
             }
             LOG.log(Level.DEBUG, "{0} is lost: {1}", node, e.getMessage());
             onState.accept(SubscriptionTask.waiting(node + ": " + e.getMessage()));
@@ -173,7 +167,6 @@ final class GroupConsumer {
         if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
             return redelivery(entry);
         }
-        onDelivery.accept(event.partition(), event.sequence());
         List<byte[]> result;
         try {
             result = work.resultOf(event);
@@ -200,7 +193,7 @@ final class GroupConsumer {
             throws IOException {
         String rejection = server.commit(entry, result);
         if (rejection != null) {
-            failure(entry, context.exceptions().refused(rejection)).send(server);
+            failure(entry, new RefusedException(rejection)).send(server);
         }
     }
 

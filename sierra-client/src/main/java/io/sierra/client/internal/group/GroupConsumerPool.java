@@ -6,11 +6,11 @@ import io.sierra.client.RefusedException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionTask;
-import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -43,9 +43,6 @@ public final class GroupConsumerPool extends SubscriptionTask {
     /** Completes with the first failure that stops a consumer. */
     private final CompletableFuture<RuntimeException> failure = new CompletableFuture<>();
 
-    /** Completes when all consumers have stopped, with the first failure if there was one. */
-    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
-
     public GroupConsumerPool(
             ClientContext context,
             ConsumerGroupSettings settings,
@@ -68,9 +65,7 @@ public final class GroupConsumerPool extends SubscriptionTask {
         }
         names.forEach(name -> states.put(name, waiting("the first connection")));
         for (String name : names) {
-            Thread thread = new Thread(() -> run(name), "sierra-worker");
-            thread.setDaemon(true);
-            thread.start();
+            DaemonThreads.start("sierra-worker", () -> run(name));
         }
         return this;
     }
@@ -88,10 +83,7 @@ public final class GroupConsumerPool extends SubscriptionTask {
 
     /** Sends an idempotent command and waits for the reply. */
     private RespValue send(List<Object> words) {
-        return context.dispatcher()
-                .call(
-                        new RemoteCall<>(
-                                RespConnection.encode(words), RemoteCall.READ, RespReader::read));
+        return context.dispatcher().call(RemoteCall.of(words, RemoteCall.READ, RespReader::read));
     }
 
     private void run(String name) {
@@ -195,13 +187,8 @@ public final class GroupConsumerPool extends SubscriptionTask {
     }
 
     @Override
-    public void join() {
-        join(end);
-    }
-
-    @Override
     public void awaitProgressStored(long timeoutNanos) {
-        if (!endsWithin(end, timeoutNanos)) {
+        if (!endsWithin(timeoutNanos)) {
             LOG.log(
                     Level.WARNING,
                     "the workers of {0} have not stopped before their client closed, so their"

@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A delivered but unacknowledged event. Its {@code id} is {@code <timestamp>-<version>}. */
+/**
+ * An event that a Redis-style consumer group has delivered to a consumer, but that is not yet
+ * acknowledged. Its {@code id} is {@code <timestamp>-<version>}.
+ */
 record PendingEntry(String id, long deliveries) {
     /** Parses the extended reply of {@code XPENDING}. */
     static List<PendingEntry> listOf(RespValue reply) throws IOException {

@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Claims the pending entries of dead consumers and entries that are due for a retry. Scans the
- * pending list page by page, because {@code XAUTOCLAIM} would revive parked entries unless the
- * server has its own delivery limit. Not thread-safe.
+ * Takes over, for one member of a Redis-style consumer group, the unacknowledged events (pending
+ * entries) that belong to dead consumers or are due for a retry. Scans the pending list page by
+ * page, because {@code XAUTOCLAIM} would revive parked (dead-lettered) entries unless the server
+ * has its own delivery limit. Not thread-safe.
  */
 final class PendingEntryClaimer {
     /** The interval between scans, which also bounds the wait for a new event. */

@@ -1,6 +1,7 @@
 /**
- * Consumes a stream as a member of a consumer group ({@code XREADGROUP}). Start with {@link
- * io.sierra.client.internal.group.GroupConsumer}.
+ * Implements the client's {@code Workers}: members of a Redis-style consumer group ({@code
+ * XREADGROUP}) that share the events of one stream, acknowledge them, and take over the events of
+ * dead members. Start with {@code GroupConsumer}.
  */
 @NullMarked
 package io.sierra.client.internal.group;

@@ -1,14 +1,16 @@
 package io.sierra.client.internal.history;
 
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.EventHash;
+import io.sierra.protocol.consumer.EventHash;
 import java.util.UUID;
 
 /**
- * A position in a partition or stream, and the hash of an event that identifies the history before
- * that position. This <em>anchor</em> is normally the event just before the position. It is an
- * earlier event if that one was unreadable or an older client advanced the position, and it may be
- * the event at the position if that event was received but not yet handled.
+ * A consumer's position in a partition or stream, plus the hash of an event (the <em>anchor</em>)
+ * that reveals whether the store was since restored or replaced.
+ *
+ * <p>The anchor is normally the event just before the position. It is an earlier event if that one
+ * was unreadable or an older client advanced the position, and it may be the event at the position
+ * if that event was received but not yet handled.
  *
  * @param position the first sequence or version that has not been passed
  * @param anchor the sequence or version of the hashed event; -1 if there is none

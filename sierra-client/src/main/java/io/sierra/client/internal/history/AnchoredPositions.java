@@ -8,8 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable, sorted map from partition to position that also carries each position's anchor. It
- * lets the public record {@code Positions} hold anchors without another component.
+ * An immutable, sorted map from partition to consumer position that also carries the event hash
+ * with which each position detects a restored store. It lets the record {@code Positions} hold
+ * these hashes without another component.
  */
 public final class AnchoredPositions extends AbstractMap<Integer, Long> {
     private final Map<Integer, AnchoredCheckpoint> checkpoints;

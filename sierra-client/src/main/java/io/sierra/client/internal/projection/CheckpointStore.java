@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Stores the checkpoints, event selections and parked events of one processor. */
+/**
+ * Transactional storage for the state of one event processor: its checkpoint in each partition,
+ * which event types and streams those checkpoints cover, and its parked (dead-lettered) events.
+ */
 public interface CheckpointStore {
     /** Runs a transaction, whose changes are stored atomically unless it throws. */
     <T> T transact(Transaction<T> transaction) throws Exception;
@@ -134,7 +137,7 @@ public interface CheckpointStore {
         default void retryFirstOf(int partition, String stream) throws Exception {
             Optional<ParkedEvents.Entry> first = firstOf(partition, stream);
             if (first.isPresent() && remove(first.get())) { // else handled concurrently
-                park(ParkedEntryFactory.withReason(first.get(), /* reason= */ null));
+                park(DeadLetterFactory.withReason(first.get(), /* reason= */ null));
             }
         }
     }

@@ -6,7 +6,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The events for one transaction. Unless there are none, work has begun on each queue.
+ * The events that an event processor applies in one database transaction, with the per-partition
+ * queues that they come from. Unless the batch is empty, each of those queues is marked as being
+ * worked on.
  *
  * @param queues the queues of the events, by partition
  */

@@ -33,7 +33,7 @@ public final class FileCheckpointStore implements CheckpointStore {
             }
             try (FileChannel lock = open(file.resolveSibling(file.getFileName() + ".lock"))) {
                 var unused = lock.lock();
-                CheckpointProperties lines = new CheckpointProperties(new Properties());
+                CheckpointPropertiesEditor lines = new CheckpointPropertiesEditor(new Properties());
                 if (Files.exists(file)) {
                     lines.properties().load(new StringReader(Files.readString(file)));
                 }

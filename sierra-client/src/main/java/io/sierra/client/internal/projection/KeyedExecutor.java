@@ -1,5 +1,6 @@
 package io.sierra.client.internal.projection;
 
+import io.sierra.client.internal.DaemonThreads;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,14 +36,7 @@ public final class KeyedExecutor {
 
     public KeyedExecutor(int count, String name) {
         this.name = name;
-        threads =
-                new ScheduledThreadPoolExecutor(
-                        count,
-                        task -> {
-                            Thread thread = new Thread(task, "sierra-" + name);
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+        threads = new ScheduledThreadPoolExecutor(count, DaemonThreads.named("sierra-" + name));
         threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 

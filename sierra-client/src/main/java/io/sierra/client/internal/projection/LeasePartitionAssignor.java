@@ -1,10 +1,9 @@
 package io.sierra.client.internal.projection;
 
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
-import java.util.stream.Stream;
-import javax.sql.DataSource;
 
 /**
  * Divides a processor's partitions among its running instances. Each instance holds a lease, a
@@ -39,8 +36,11 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     /** How long other instances get to notice a rebalance and release their partitions. */
     private static final long HANDOVER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_900);
 
-    /** Ends the id of an instance that does not need stored checkpoints after filtered events. */
-    private static final String CURRENT_CLIENT = "+";
+    /**
+     * Ends each id. Without it, an instance of 0.10.0 stores a checkpoint after each filtered
+     * event.
+     */
+    private static final String ID_SUFFIX = "+";
 
     private final SqlDatabase database;
     private final LeaseGroup regular;
@@ -50,7 +50,7 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     private final String instance;
 
     private LeaseGroup joined;
-    private boolean mayHaveOlderClient;
+
     private List<String> instances;
     private long changedNanos = System.nanoTime() - HANDOVER_NANOS;
     private Set<Integer> own = Set.of();
@@ -62,12 +62,12 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
 
     public LeasePartitionAssignor(
             SqlDatabase database,
-            SharedPoll poll,
+            PollingQueryBatcher poll,
             String processor,
             IntSupplier partitions,
             boolean isUndivided) {
         this.isUndivided = isUndivided;
-        String id = UUID.randomUUID().toString().substring(1) + CURRENT_CLIENT;
+        String id = UUID.randomUUID().toString().substring(1) + ID_SUFFIX;
         this.instance = isUndivided ? "!" + id.substring(1) : id;
         this.instances = List.of(instance);
         this.database = database;
@@ -75,16 +75,6 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         this.standby = new LeaseGroup(processor + "~", poll);
         this.joined = regular;
         this.partitions = partitions;
-    }
-
-    /** Returns the lease table of a database, for the constructor. */
-    public static SqlDatabase tableIn(DataSource database, Duration timeLimit) {
-        return new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
-    }
-
-    public LeasePartitionAssignor withTables() {
-        database.prepare();
-        return this;
     }
 
     @Override
@@ -96,9 +86,7 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         }
         Instances live = group.renewal.poll();
         long now = System.nanoTime();
-        mayHaveOlderClient =
-                Stream.concat(live.regular().stream(), live.standby().stream())
-                        .anyMatch(other -> !other.endsWith(CURRENT_CLIENT));
+
         boolean standsBy = isSuperseded && !live.regular().isEmpty();
         List<String> members = isSuperseded ? live.standby() : live.regular();
         List<String> running = standsBy ? List.of() : members;
@@ -126,11 +114,6 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     }
 
     @Override
-    public boolean mayHaveOlderClient() {
-        return mayHaveOlderClient;
-    }
-
-    @Override
     public void end() throws Exception {
         joined.renewal.leave();
         database.transact(connection -> {
@@ -146,12 +129,12 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         /** The last counter value of each instance, and when it was first seen. */
         private final Map<String, Heartbeat> beats = new HashMap<>();
 
-        private final SharedPoll.Member<Instances> renewal;
+        private final PollingQueryBatcher.Member<Instances> renewal;
 
         /** Never repeats, or a recreated lease would look unchanged and expire at once. */
         private long ownCount;
 
-        private LeaseGroup(String processor, SharedPoll poll) {
+        private LeaseGroup(String processor, PollingQueryBatcher poll) {
             this.processor = processor;
             this.renewal = poll.member(database, connection -> renew(this, connection));
         }

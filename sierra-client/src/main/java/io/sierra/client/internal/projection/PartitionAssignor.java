@@ -15,12 +15,6 @@ public interface PartitionAssignor {
      */
     Set<Integer> renew(boolean isSuperseded) throws Exception;
 
-    /**
-     * Returns true if an instance of an older client may be running, whose {@code awaitPast} needs
-     * stored checkpoints even after filtered events.
-     */
-    boolean mayHaveOlderClient();
-
     /** Releases the partitions to other instances. */
     void end() throws Exception;
 
@@ -30,11 +24,6 @@ public interface PartitionAssignor {
             @Override
             public Set<Integer> renew(boolean isSuperseded) {
                 return partitionsOf(partitions.getAsInt(), index, of);
-            }
-
-            @Override
-            public boolean mayHaveOlderClient() {
-                return of > 1;
             }
 
             @Override

@@ -4,7 +4,7 @@ import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
-import io.sierra.client.internal.subscription.PositionWaitList;
+import io.sierra.client.internal.subscription.PositionWaiters;
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -19,7 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unhandled events of one partition, and the position before which all events are handled.
+ * A processor's queue of received but unhandled events for one partition, and the position before
+ * which all events are handled.
  *
  * <p>Two owners each publish an immutable snapshot. The <em>receiver</em> owns {@link
  * ReceivedEvents}: it is the subscription's thread, or the processor's thread while there is no
@@ -47,9 +48,9 @@ final class PartitionQueue {
     /** Parked streams that are being retried. */
     final Set<String> retrying = ConcurrentHashMap.newKeySet();
 
-    private final QueueBudget memory;
+    private final QueueMemoryLimiter memory;
 
-    private final PositionWaitList waits = new PositionWaitList();
+    private final PositionWaiters waits = new PositionWaiters();
 
     /** The events received so far. Written by the thread that receives them. */
     @Published private volatile ReceivedEvents received;
@@ -116,15 +117,11 @@ final class PartitionQueue {
         }
     }
 
-    PartitionQueue(int partition, long stored, SelectionRegistry selections, QueueBudget memory) {
-        this(partition, AnchoredCheckpoint.at(stored), selections, memory);
-    }
-
     PartitionQueue(
             int partition,
             AnchoredCheckpoint stored,
             SelectionRegistry selections,
-            QueueBudget memory) {
+            QueueMemoryLimiter memory) {
         this.partition = partition;
         this.selections = selections;
 
@@ -175,10 +172,6 @@ final class PartitionQueue {
 
     private static AnchoredCheckpoint before(StoredEvent event) {
         return AnchoredCheckpoint.after(event).withPosition(event.sequence());
-    }
-
-    void skipTo(long sequence) {
-        skipTo(AnchoredCheckpoint.at(sequence));
     }
 
     /** Advances past events that the subscription filtered out, or adopts a later anchor. */
@@ -253,10 +246,6 @@ final class PartitionQueue {
             }
         }
         return events;
-    }
-
-    void moveTo(long position) {
-        moveTo(AnchoredCheckpoint.at(position));
     }
 
     /** Adopts a stored checkpoint, which another instance or an operator may have changed. */

@@ -9,11 +9,12 @@ import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.PositionVerifier;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.history.CheckpointVerifier;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
@@ -58,20 +59,16 @@ public final class ProcessorRunner extends SubscriptionTask {
     private static final long REGISTER_MILLIS = 5_000;
 
     private final ClientContext context;
-    private final HandledEventsRegistrar registration;
+    private final SelectionRegistrar registration;
     private final PartitionAssignor assignor;
     private final ProcessorWorker<?> worker;
-    private final ExpiredEvents expired;
-    private final PositionVerifier verifier;
-    private final TimedReader reader;
-    private final Thread thread;
-    private final ProgressMonitor progress;
-    private final QueueBudget memory = new QueueBudget();
+    private final ExpiredEventPolicy expired;
+    private final CheckpointVerifier verifier;
+    private final CheckpointReadExecutor reader;
+    private final ProcessorStallDetector progress;
+    private final QueueMemoryLimiter memory = new QueueMemoryLimiter();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
-
-    /** Completes when the processor ends, with the failure if there was one. */
-    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     /** The partitions assigned to this instance. Changed only by the processor's thread. */
     private final Map<Integer, PartitionQueue> partitions = new ConcurrentHashMap<>();
@@ -100,7 +97,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private boolean isPaused;
 
     /** The detectors of the subscription, by partition. Receiver only. */
-    private final Map<Integer, ExpiryDetector> detectors = new HashMap<>();
+    private final Map<Integer, MissedExpiredEventDetector> detectors = new HashMap<>();
 
     /** The partitions that wait for a new subscription, because a gap could not be checked. */
     private final Set<Integer> unchecked = ConcurrentHashMap.newKeySet();
@@ -158,10 +155,10 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     public ProcessorRunner(
             ClientContext context,
-            HandledEventsRegistrar registration,
+            SelectionRegistrar registration,
             PartitionAssignor assignor,
             ProcessorWorker<?> worker,
-            ExpiredEvents expired) {
+            ExpiredEventPolicy expired) {
         this.expired = expired;
         this.context = context;
         this.registration = registration;
@@ -170,13 +167,11 @@ public final class ProcessorRunner extends SubscriptionTask {
         if (expired.stopsProcessor()) {
             worker.requireEveryEvent();
         }
-        this.verifier = new PositionVerifier(registration.history);
-        this.reader = new TimedReader(worker.executor.name);
+        this.verifier = new CheckpointVerifier(registration.history);
+        this.reader = new CheckpointReadExecutor(worker.executor.name);
         this.progress =
-                new ProgressMonitor(
+                new ProcessorStallDetector(
                         partitions, worker::successes, () -> view.ticks(), this::latestEnds);
-        this.thread = new Thread(this::run, "sierra-" + worker.executor.name);
-        thread.setDaemon(true);
     }
 
     /**
@@ -187,10 +182,8 @@ public final class ProcessorRunner extends SubscriptionTask {
      */
     public ProcessorRunner begin(boolean canRegister) {
         context.subscriptions().add(this);
-        thread.start();
-        Thread monitor = new Thread(this::logStalls, thread.getName() + "-monitor");
-        monitor.setDaemon(true);
-        monitor.start();
+        DaemonThreads.start("sierra-" + name(), this::run);
+        DaemonThreads.start("sierra-" + name() + "-monitor", this::logStalls);
         try {
             var unused =
                     firstAttempt.await(canRegister ? REGISTER_MILLIS : 0, TimeUnit.MILLISECONDS);
@@ -230,7 +223,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Runs on its own thread, because each of the processor's other threads may be stuck. */
     private void logStalls() {
         try {
-            while (!closing.await(ProgressMonitor.PERIOD_SECONDS, TimeUnit.SECONDS)) {
+            while (!closing.await(ProcessorStallDetector.PERIOD_SECONDS, TimeUnit.SECONDS)) {
                 if (progress.check()) {
                     LOG.log(Level.WARNING, "{0} is stalled: {1}", name(), state().reason());
                 }
@@ -286,7 +279,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                 subscribe();
             }
             view = view.withParked(stored.parked());
-            worker.onTick(partitions, stored, assignor.mayHaveOlderClient(), expired);
+            worker.onTick(partitions, stored, expired);
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
@@ -421,7 +414,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     /** Returns true if this processor is running, and has found its tables in a poll's database. */
-    public boolean usesTablesOf(SharedPoll poll) {
+    public boolean usesTablesOf(PollingQueryBatcher poll) {
         return closing.getCount() > 0 && worker.usesTablesOf(poll);
     }
 
@@ -577,7 +570,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         if (sequence <= queue.receivedCheckpoint().position() || !queue.isReceiving()) {
             return true;
         }
-        ExpiryDetector detector =
+        MissedExpiredEventDetector detector =
                 detectors.computeIfAbsent(
                         queue.partition,
                         partition ->
@@ -671,15 +664,16 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
-        EventWait wait = new EventWait(worker, reader, appended, timeout.toNanos());
+        ReadYourWritesCheck wait =
+                new ReadYourWritesCheck(worker, reader, appended, timeout.toNanos());
         while (true) {
-            EventWait.Result result =
+            ReadYourWritesCheck.Result result =
                     isAllowed()
                             ? wait.check(partitions.get(appended.partition()), view.selections())
-                            : EventWait.Result.WAITING;
+                            : ReadYourWritesCheck.Result.WAITING;
             long leftNanos = wait.leftNanos();
-            if (result != EventWait.Result.WAITING) {
-                return result == EventWait.Result.HANDLED
+            if (result != ReadYourWritesCheck.Result.WAITING) {
+                return result == ReadYourWritesCheck.Result.HANDLED
                         && verifier.isInStore(appended.partition(), wait.checkpoint(), leftNanos);
             }
             if (leftNanos < 0 || closing.getCount() == 0 || !awaitProgress(appended)) {
@@ -761,13 +755,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     @Override
-    public void join() {
-        join(end);
-    }
-
-    @Override
     public void awaitProgressStored(long timeoutNanos) {
-        if (!endsWithin(end, timeoutNanos)) {
+        if (!endsWithin(timeoutNanos)) {
             LOG.log(
                     Level.WARNING,
                     "{0} has not stopped before its client closed, so its last checkpoints may not"

@@ -8,7 +8,7 @@ import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
@@ -44,7 +44,7 @@ public abstract class ProcessorWorker<E> {
     final KeyedExecutor executor;
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
-    private final HandledEvents selection;
+    private final ProcessorSelection selection;
     final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
@@ -92,7 +92,7 @@ public abstract class ProcessorWorker<E> {
             CheckpointStore store,
             KeyedExecutor executor,
             EventDecoder<E> decoder,
-            HandledEvents selection,
+            ProcessorSelection selection,
             EventLookup lookup,
             RetryPolicy retries) {
         this.store = store;
@@ -183,13 +183,13 @@ public abstract class ProcessorWorker<E> {
                         .orElse("");
     }
 
-    boolean usesTablesOf(SharedPoll poll) {
+    boolean usesTablesOf(PollingQueryBatcher poll) {
         return store instanceof SqlCheckpointStore sql && sql.usesTablesOf(poll);
     }
 
     /** Opens a queue for each partition at its stored checkpoint. */
     Map<Integer, PartitionQueue> open(
-            Set<Integer> partitions, SelectionRegistry selections, QueueBudget memory)
+            Set<Integer> partitions, SelectionRegistry selections, QueueMemoryLimiter memory)
             throws Exception {
         return store.transact(changes -> {
             Map<Integer, PartitionQueue> queues = new TreeMap<>();
@@ -268,7 +268,7 @@ public abstract class ProcessorWorker<E> {
         if (!needsEveryEvent || position <= queue.handledPosition()) {
             return false;
         }
-        ExpiryDetector detector =
+        MissedExpiredEventDetector detector =
                 expiryDetector(queue.partition, position, () -> TOMBSTONE_TIMEOUT_MILLIS);
         try {
             detector.refresh(position, /* batch= */ 0);
@@ -278,8 +278,9 @@ public abstract class ProcessorWorker<E> {
         }
     }
 
-    ExpiryDetector expiryDetector(int partition, long position, LongSupplier timeoutMillis) {
-        return new ExpiryDetector(
+    MissedExpiredEventDetector expiryDetector(
+            int partition, long position, LongSupplier timeoutMillis) {
+        return new MissedExpiredEventDetector(
                 (start, visitor) ->
                         lookup.scanTombstones(partition, start, timeoutMillis.getAsLong(), visitor),
                 selection.prefixes(),
@@ -298,7 +299,7 @@ public abstract class ProcessorWorker<E> {
             PartitionQueue queue = queues.get(entry.partition());
             if (queue != null
                     && queue.parked.add(entry.stream())
-                    && ParkedEntryFactory.wasUnreadable(entry)) {
+                    && DeadLetterFactory.wasUnreadable(entry)) {
                 changes.retryFirstOf(entry.partition(), entry.stream());
             }
         }
@@ -317,7 +318,7 @@ public abstract class ProcessorWorker<E> {
             return false;
         }
         if (first.get().sequence() < event.sequence()) {
-            changes.park(ParkedEntryFactory.of(event, ParkedEntryFactory.BLOCKED_BY_EARLIER));
+            changes.park(DeadLetterFactory.of(event, DeadLetterFactory.BLOCKED_BY_EARLIER));
         }
         return first.get().sequence() <= event.sequence();
     }
@@ -421,7 +422,7 @@ public abstract class ProcessorWorker<E> {
             }
             try {
                 queue.parked.add(event.stream());
-                park(queue, event, ParkedEntryFactory.reasonOf(reason));
+                park(queue, event, DeadLetterFactory.reasonOf(reason));
                 LOG.log(
                         Level.ERROR,
                         executor.name + " has parked stream " + event.stream(),
@@ -446,17 +447,12 @@ public abstract class ProcessorWorker<E> {
         return SqlDatabase.isTransient(failure);
     }
 
-    /**
-     * Stores checkpoints and retries parked events. Called about once a second.
-     *
-     * @param storesSkips true to store a checkpoint even if it passes only filtered events
-     */
+    /** Stores checkpoints and retries parked events. Called about once a second. */
     void onTick(
             Map<Integer, PartitionQueue> partitions,
             CheckpointStore.Summary stored,
-            boolean storesSkips,
-            ExpiredEvents expired) {
-        boolean defersSkips = store.defersSkips() && !storesSkips;
+            ExpiredEventPolicy expired) {
+        boolean defersSkips = store.defersSkips();
         for (PartitionQueue queue : partitions.values()) {
             boolean isDue =
                     !queue.handledCheckpoint().equals(queue.storedCheckpoint())
@@ -694,7 +690,7 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Retries the first parked event of a stream. Runs as an executor task. */
-    private long retry(PartitionQueue queue, String stream, ExpiredEvents expired) {
+    private long retry(PartitionQueue queue, String stream, ExpiredEventPolicy expired) {
         if (queue.begin()) {
             try {
                 if (retryFirst(queue, stream, expired)) {
@@ -736,10 +732,9 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Returns true if the stream may have another parked event to retry. */
-    private boolean retryFirst(PartitionQueue queue, String stream, ExpiredEvents expired)
+    private boolean retryFirst(PartitionQueue queue, String stream, ExpiredEventPolicy expired)
             throws Exception {
-        ParkedEvents.Entry entry =
-                store.transact(changes -> changes.firstOf(queue.partition, stream)).orElse(null);
+        ParkedEvents.Entry entry = firstParked(queue.partition, stream).orElse(null);
         if (entry == null || entry.reason() != null || wouldOvertake(queue, entry)) {
             // The tick does not clear the reason while any event is marked for retry.
             retryBlockedReason.updateAndGet(
@@ -777,7 +772,7 @@ public abstract class ProcessorWorker<E> {
             store.transact(changes -> {
                 if (changes.remove(entry)) {
                     changes.park(
-                            ParkedEntryFactory.withReason(entry, ParkedEntryFactory.reasonOf(e)));
+                            DeadLetterFactory.withReason(entry, DeadLetterFactory.reasonOf(e)));
                 }
                 return true;
             });

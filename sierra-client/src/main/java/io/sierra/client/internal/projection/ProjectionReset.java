@@ -3,20 +3,22 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
-import io.sierra.protocol.internal.ProcessorKeys;
+import io.sierra.protocol.consumer.ProcessorStateKeys;
 import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Resets a projection, so that its instances replay all events.
+ * Resets a projection (an event processor that builds a read model), so that its instances replay
+ * all events.
  *
- * <p>The reset gives the selections a new revision. Every client version compares that revision
- * before it commits, and reloads its checkpoints if the revision has changed. No transaction that
- * began before the reset can therefore commit after it.
+ * <p>The reset changes the revision id of the {@link SelectionRegistry}, which is stored with the
+ * checkpoints. Every client version compares that revision before it commits, and reloads its
+ * checkpoints if the revision has changed. No transaction that began before the reset can therefore
+ * commit after it.
  */
-public record ProjectionReset(SqlCheckpointStore store, HandledEvents selection) {
+public record ProjectionReset(SqlCheckpointStore store, ProcessorSelection selection) {
     /** The key of the note that identifies the latest reset. */
-    static final String NOTE = ProcessorKeys.RESET;
+    static final String NOTE = ProcessorStateKeys.RESET;
 
     private static final int ATTEMPTS = 10;
 
@@ -47,7 +49,7 @@ public record ProjectionReset(SqlCheckpointStore store, HandledEvents selection)
         changes.setSelections(next);
         var unused = changes.rewind();
         changes.removeAllParked();
-        changes.setNote(StartPositions.NOTE, "");
+        changes.setNote(StartCheckpointInitializer.NOTE, "");
         changes.setNote(NOTE, next.revision());
         changes.schema().call(() -> cleaner.clear(changes.connection()));
         // TRUNCATE commits in MySQL and H2, after which instances may have written rows too early.

@@ -2,16 +2,17 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.StreamPrefixes;
-import io.sierra.protocol.internal.SystemStreamKind.Reader;
+import io.sierra.protocol.consumer.StreamPrefixes;
+import io.sierra.protocol.id.SystemStreamKind.Reader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The event selections that a processor's checkpoints apply to. A checkpoint never advances past an
- * event of any selection until that event is handled or parked.
+ * Records which event types and streams each release of a processor handles (its
+ * <em>selection</em>), so that releases can share checkpoints during a rolling deployment. A
+ * checkpoint never advances past an event of any selection until that event is handled or parked.
  *
  * <p>A new release registers its selection at startup, so that older releases stop skipping its
  * events. The selection is <em>unchecked</em>, and the release handles nothing, until it has
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  * @param revision a random id that is new after each change, so that a reverted change is detected
  */
 public record SelectionRegistry(
-        String revision, List<HandledEvents> checked, List<HandledEvents> unchecked) {
+        String revision, List<ProcessorSelection> checked, List<ProcessorSelection> unchecked) {
     /** The empty registry: before the first start, or after a client that stored no selection. */
     static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
 
@@ -28,27 +29,27 @@ public record SelectionRegistry(
     private static final String UNCHECKED = "? ";
 
     private static SelectionRegistry next(
-            Stream<HandledEvents> checked, Stream<HandledEvents> unchecked) {
+            Stream<ProcessorSelection> checked, Stream<ProcessorSelection> unchecked) {
         return new SelectionRegistry(
                 UUID.randomUUID().toString(), checked.toList(), unchecked.toList());
     }
 
     /** Returns true if a checked selection covers {@code release}, so that it may handle events. */
-    boolean allows(HandledEvents release) {
+    boolean allows(ProcessorSelection release) {
         return release.byPrefix()
                 .allMatch(part -> checked.stream().anyMatch(other -> other.covers(part)));
     }
 
     /** Returns true if a checked selection covers {@code release} and selects more. */
-    boolean supersedes(HandledEvents release) {
+    boolean supersedes(ProcessorSelection release) {
         return checked.stream().anyMatch(other -> other.covers(release) && !release.covers(other));
     }
 
-    SelectionRegistry withUnchecked(HandledEvents release) {
+    SelectionRegistry withUnchecked(ProcessorSelection release) {
         return next(checked.stream(), Stream.concat(unchecked.stream(), Stream.of(release)));
     }
 
-    SelectionRegistry withoutUnchecked(HandledEvents release) {
+    SelectionRegistry withoutUnchecked(ProcessorSelection release) {
         return next(
                 checked.stream(),
                 unchecked.stream()
@@ -58,7 +59,7 @@ public record SelectionRegistry(
     }
 
     /** Adds a checked selection, replacing the selections that it covers. */
-    SelectionRegistry withChecked(HandledEvents release) {
+    SelectionRegistry withChecked(ProcessorSelection release) {
         return next(
                 Stream.concat(
                         checked.stream().filter(other -> !release.covers(other)),
@@ -67,11 +68,11 @@ public record SelectionRegistry(
     }
 
     /** Returns a new revision that allows {@code release}, for checkpoints that skipped nothing. */
-    SelectionRegistry afterReset(HandledEvents release) {
+    SelectionRegistry afterReset(ProcessorSelection release) {
         return allows(release) ? next(checked.stream(), unchecked.stream()) : withChecked(release);
     }
 
-    private Stream<HandledEvents> all() {
+    private Stream<ProcessorSelection> all() {
         return Stream.concat(checked.stream(), unchecked.stream());
     }
 
@@ -146,17 +147,17 @@ public record SelectionRegistry(
         if (lines.isEmpty()) {
             return NONE;
         }
-        List<HandledEvents> checked = new ArrayList<>();
-        List<HandledEvents> unchecked = new ArrayList<>();
+        List<ProcessorSelection> checked = new ArrayList<>();
+        List<ProcessorSelection> unchecked = new ArrayList<>();
         List<String> prefixes = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             boolean isUnchecked = line.startsWith(UNCHECKED);
             String selection = line.substring(isUnchecked ? UNCHECKED.length() : 0);
-            HandledEvents part = HandledEvents.parse(selection);
+            ProcessorSelection part = ProcessorSelection.parse(selection);
             prefixes.addAll(part.prefixes().each());
-            if (!HandledEvents.isContinued(selection)) {
+            if (!ProcessorSelection.isContinued(selection)) {
                 (isUnchecked ? unchecked : checked)
-                        .add(new HandledEvents(new StreamPrefixes(prefixes), part.versions()));
+                        .add(new ProcessorSelection(new StreamPrefixes(prefixes), part.versions()));
                 prefixes.clear();
             }
         }
@@ -168,10 +169,10 @@ public record SelectionRegistry(
     public String toString() {
         StringBuilder text = new StringBuilder(revision);
         checked.stream()
-                .flatMap(HandledEvents::lines)
+                .flatMap(ProcessorSelection::lines)
                 .forEach(line -> text.append('\n').append(line));
         unchecked.stream()
-                .flatMap(HandledEvents::lines)
+                .flatMap(ProcessorSelection::lines)
                 .forEach(line -> text.append('\n').append(UNCHECKED).append(line));
         return text.toString();
     }

@@ -54,7 +54,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     private final int isolation;
 
     /** The order of the events across partitions; null unless they are handled in time order. */
-    private final @Nullable ArrivalQueue arrivals;
+    private final @Nullable ArrivalOrderQueue arrivals;
 
     /** The timeout of handler transactions, by executor key. */
     private final Map<Integer, AdaptiveTimeout> limits = new ConcurrentHashMap<>();
@@ -63,7 +63,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             SqlCheckpointStore store,
             KeyedExecutor executor,
             EventDecoder<E> decoder,
-            HandledEvents selection,
+            ProcessorSelection selection,
             EventLookup lookup,
             RetryPolicy retries,
             SqlCheckpointStore.Handler<E> handler,
@@ -73,7 +73,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         this.store = store;
         this.handler = handler;
         this.isParallel = mode == Mode.PARALLEL;
-        this.arrivals = mode == Mode.TIME_ORDER ? new ArrivalQueue() : null;
+        this.arrivals = mode == Mode.TIME_ORDER ? new ArrivalOrderQueue() : null;
         this.isolation = isolation;
     }
 
@@ -330,7 +330,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                 /* isExclusive= */ false,
                 /* isLocked= */ true,
                 changes -> {
-                    changes.park(ParkedEntryFactory.of(event, reason));
+                    changes.park(DeadLetterFactory.of(event, reason));
                     return checkpointsAfter(List.of(event));
                 });
     }

@@ -6,9 +6,10 @@ import io.sierra.client.Transaction;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
-import io.sierra.client.internal.sql.SchemaGuard;
-import io.sierra.client.internal.sql.SharedPoll;
+import io.sierra.client.internal.sql.ConnectionSchemaRestorer;
+import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.internal.sql.SqlDatabase.RowMapper;
 import io.sierra.client.internal.sql.SqlDatabase.Table;
 import io.sierra.client.internal.sql.SqlDialect;
 import java.sql.Connection;
@@ -37,18 +38,21 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     private final SqlDatabase database;
     private final String processor;
-    private final SharedPoll poll;
-    private final SharedPoll.Member<Summary> summaries;
+    private final PollingQueryBatcher poll;
+    private final PollingQueryBatcher.Member<Summary> summaries;
 
     public SqlCheckpointStore(DataSource database, Duration timeLimit, String processor) {
-        this(new SqlDatabase(database, timeLimit, TABLES), processor, new SharedPoll());
+        this(new SqlDatabase(database, timeLimit, TABLES), processor, new PollingQueryBatcher());
     }
 
     public SqlCheckpointStore(Transactions transactions, Duration timeLimit, String processor) {
-        this(new SqlDatabase(transactions, timeLimit, TABLES), processor, new SharedPoll());
+        this(
+                new SqlDatabase(transactions, timeLimit, TABLES),
+                processor,
+                new PollingQueryBatcher());
     }
 
-    private SqlCheckpointStore(SqlDatabase database, String processor, SharedPoll poll) {
+    private SqlCheckpointStore(SqlDatabase database, String processor, PollingQueryBatcher poll) {
         this.database = database;
         this.processor = processor;
         this.poll = poll;
@@ -64,7 +68,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
     private SqlOperations operations(Connection connection) throws SQLException {
         SqlDialect dialect = database.dialect(connection);
         return new SqlOperations(
-                connection, dialect, new SchemaGuard(connection, dialect), processor);
+                connection, dialect, new ConnectionSchemaRestorer(connection, dialect), processor);
     }
 
     /** See {@link SqlDatabase#requiringTables}. */
@@ -78,13 +82,13 @@ public final class SqlCheckpointStore implements CheckpointStore {
     }
 
     /** Creates missing tables, and returns a store that takes part in the shared poll. */
-    public SqlCheckpointStore prepare(SharedPoll poll) {
+    public SqlCheckpointStore prepare(PollingQueryBatcher poll) {
         database.prepare();
         return new SqlCheckpointStore(database, processor, poll);
     }
 
     /** Returns true if this store has found or created its tables in the database of a poll. */
-    boolean usesTablesOf(SharedPoll other) {
+    boolean usesTablesOf(PollingQueryBatcher other) {
         return poll.equals(other) && database.hasFoundTables();
     }
 
@@ -133,7 +137,10 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     /** Accesses the processor's tables within one transaction. */
     record SqlOperations(
-            Connection connection, SqlDialect dialect, SchemaGuard schema, String processor)
+            Connection connection,
+            SqlDialect dialect,
+            ConnectionSchemaRestorer schema,
+            String processor)
             implements Operations {
         /**
          * Calls a handler.
@@ -149,11 +156,9 @@ public final class SqlCheckpointStore implements CheckpointStore {
             }
             // Detect a rollback with a marker row, because CREATE TABLE would release a savepoint.
             String mark = "transaction " + UUID.randomUUID();
-            insertSelections(mark);
+            insertText(mark, "");
             schema.call(() -> handler.handle(connection, events));
-            if (SqlDatabase.update(
-                            connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
-                    == 0) {
+            if (!deleteText(mark)) {
                 throw new SQLException(
                         "the transaction was rolled back within the handler: a handler must not"
                             + " call rollback(), and must rethrow any SQLException that aborts the"
@@ -162,21 +167,35 @@ public final class SqlCheckpointStore implements CheckpointStore {
             }
         }
 
-        private void insertSelections(String name) throws SQLException {
-            SqlDatabase.update(
-                    connection,
-                    "INSERT INTO sierra_selections (processor, selection) VALUES (?, '')",
-                    name);
+        private int update(String sql, @Nullable Object... values) throws SQLException {
+            return SqlDatabase.update(connection, sql, values);
+        }
+
+        private <T> List<T> query(RowMapper<T> row, String sql, Object... values)
+                throws SQLException {
+            return SqlDatabase.query(connection, row, sql, values);
+        }
+
+        /** Reads a row of {@code sierra_selections}, which also holds anchors and notes. */
+        private Optional<String> readText(String key, String lock) throws SQLException {
+            String sql = "SELECT selection FROM sierra_selections WHERE processor = ?" + lock;
+            return query(row -> row.getString(1), sql, key).stream().findFirst();
+        }
+
+        private void insertText(String key, String text) throws SQLException {
+            update("INSERT INTO sierra_selections (processor, selection) VALUES (?, ?)", key, text);
+        }
+
+        private void updateText(String key, String text) throws SQLException {
+            update("UPDATE sierra_selections SET selection = ? WHERE processor = ?", text, key);
+        }
+
+        private boolean deleteText(String key) throws SQLException {
+            return update("DELETE FROM sierra_selections WHERE processor = ?", key) > 0;
         }
 
         private Optional<SelectionRegistry> readSelections(String lock) throws SQLException {
-            return SqlDatabase.query(
-                            connection,
-                            row -> SelectionRegistry.parse(row.getString(1)),
-                            "SELECT selection FROM sierra_selections WHERE processor = ?" + lock,
-                            processor)
-                    .stream()
-                    .findFirst();
+            return readText(processor, lock).map(SelectionRegistry::parse);
         }
 
         @Override
@@ -193,32 +212,26 @@ public final class SqlCheckpointStore implements CheckpointStore {
         public SelectionRegistry lockSelections() throws SQLException {
             // Unlike FOR UPDATE, an UPDATE makes a transaction fail if its snapshot predates the
             // previous lock holder's commit.
-            SqlDatabase.update(
-                    connection,
+            update(
                     "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
                     processor);
             Optional<SelectionRegistry> locked = readSelections(dialect.latestReadSuffix());
             if (locked.isEmpty()) {
-                insertSelections(processor);
+                insertText(processor, "");
             }
             return locked.orElse(SelectionRegistry.NONE);
         }
 
         @Override
         public void setSelections(SelectionRegistry selections) throws SQLException {
-            SqlDatabase.update(
-                    connection,
-                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
-                    selections.toString(),
-                    processor);
+            updateText(processor, selections.toString());
         }
 
         @Override
         public Map<Integer, Long> lockPositions() throws SQLException {
             // Unlike FOR UPDATE, an UPDATE also fails checkpoint updates that have an older
             // snapshot.
-            SqlDatabase.update(
-                    connection,
+            update(
                     "UPDATE sierra_positions SET next_sequence = next_sequence WHERE processor = ?",
                     processor);
             return positions();
@@ -227,8 +240,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         @Override
         public Map<Integer, Long> positions() throws SQLException {
             Map<Integer, Long> positions = new HashMap<>();
-            SqlDatabase.query(
-                            connection,
+            query(
                             row -> Map.entry(row.getInt(1), row.getLong(2)),
                             "SELECT partition_id, next_sequence FROM sierra_positions"
                                     + " WHERE processor = ?",
@@ -244,8 +256,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
         private long position(int partition, String lock) throws SQLException {
             List<Long> positions =
-                    SqlDatabase.query(
-                            connection,
+                    query(
                             row -> row.getLong(1),
                             "SELECT next_sequence FROM sierra_positions" + WHERE + lock,
                             processor,
@@ -255,8 +266,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
         @Override
         public void begin(int partition) throws SQLException {
-            SqlDatabase.update(
-                    connection,
+            update(
                     "INSERT INTO sierra_positions (processor, partition_id, next_sequence)"
                             + " VALUES (?, ?, 0)",
                     processor,
@@ -268,8 +278,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
             if (from == to) { // MySQL drivers may count only changed rows
                 return position(partition, " FOR UPDATE") == from;
             }
-            return SqlDatabase.update(
-                            connection,
+            return update(
                             "UPDATE sierra_positions SET next_sequence = ?"
                                     + WHERE
                                     + " AND next_sequence = ?",
@@ -291,59 +300,38 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
         @Override
         public @Nullable AnchoredCheckpoint anchor(int partition) throws SQLException {
-            List<String> rows =
-                    SqlDatabase.query(
-                            connection,
-                            row -> row.getString(1),
-                            "SELECT selection FROM sierra_selections WHERE processor = ?",
-                            anchorKey(partition));
-            if (rows.isEmpty()) {
-                return null;
-            }
-            return rows.get(0).isEmpty()
-                    ? AnchoredCheckpoint.START
-                    : AnchoredCheckpoint.parse(rows.get(0));
+            return readText(anchorKey(partition), "")
+                    .map(text ->
+                            text.isEmpty()
+                                    ? AnchoredCheckpoint.START
+                                    : AnchoredCheckpoint.parse(text))
+                    .orElse(null);
         }
 
         @Override
         public void createAnchor(int partition) throws SQLException {
-            insertSelections(
-                    anchorKey(partition)); // in MySQL, inserting after a missed update can deadlock
+            // In MySQL, inserting after a missed update can deadlock.
+            insertText(anchorKey(partition), "");
         }
 
         @Override
         public void setAnchor(int partition, AnchoredCheckpoint checkpoint) throws SQLException {
-            SqlDatabase.update(
-                    connection,
-                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
-                    checkpoint.toString(),
-                    anchorKey(partition));
+            updateText(anchorKey(partition), checkpoint.toString());
         }
 
         @Override
         public String note(String key) throws SQLException {
-            return String.join(
-                    "",
-                    SqlDatabase.query(
-                            connection,
-                            row -> row.getString(1),
-                            "SELECT selection FROM sierra_selections WHERE processor = ?",
-                            processor + "#" + key));
+            return readText(processor + "#" + key, "").orElse("");
         }
 
         @Override
         public void setNote(String key, String text) throws SQLException {
             String row = processor + "#" + key;
             if (!note(key).isEmpty()) {
-                SqlDatabase.update(
-                        connection, "DELETE FROM sierra_selections WHERE processor = ?", row);
+                deleteText(row);
             }
             if (!text.isEmpty()) {
-                SqlDatabase.update(
-                        connection,
-                        "INSERT INTO sierra_selections (processor, selection) VALUES (?, ?)",
-                        row,
-                        text);
+                insertText(row, text);
             }
         }
 
@@ -352,8 +340,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
             for (int partition : lockPositions().keySet()) {
                 setAnchor(partition, AnchoredCheckpoint.START);
             }
-            return SqlDatabase.update(
-                            connection,
+            return update(
                             "UPDATE sierra_positions SET next_sequence = 0 WHERE processor = ? AND"
                                     + " next_sequence <> 0",
                             processor)
@@ -361,14 +348,12 @@ public final class SqlCheckpointStore implements CheckpointStore {
         }
 
         void removeAllParked() throws SQLException {
-            SqlDatabase.update(
-                    connection, "DELETE FROM sierra_parked WHERE processor = ?", processor);
+            update("DELETE FROM sierra_parked WHERE processor = ?", processor);
         }
 
         private List<ParkedEvents.Entry> select(String condition, Object... values)
                 throws SQLException {
-            return SqlDatabase.query(
-                    connection,
+            return query(
                     row ->
                             new ParkedEvents.Entry(
                                     row.getString(1),
@@ -391,14 +376,12 @@ public final class SqlCheckpointStore implements CheckpointStore {
         /** Returns the streams that have parked events in a partition. */
         List<String> parkedStreams(int partition) throws SQLException {
             String sql = "SELECT DISTINCT stream FROM sierra_parked" + WHERE;
-            return SqlDatabase.query(
-                    connection, row -> row.getString(1), sql, processor, partition);
+            return query(row -> row.getString(1), sql, processor, partition);
         }
 
         @Override
         public int countParked() throws SQLException {
-            return SqlDatabase.query(
-                            connection,
+            return query(
                             row -> row.getInt(1),
                             "SELECT COUNT(*) FROM sierra_parked WHERE processor = ?",
                             processor)
@@ -430,8 +413,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         @Override
         public void park(ParkedEvents.Entry entry) throws SQLException {
             var unused = remove(entry);
-            SqlDatabase.update(
-                    connection,
+            update(
                     "INSERT INTO sierra_parked"
                             + " (processor, partition_id, event_sequence, event_id, stream, reason)"
                             + " VALUES (?, ?, ?, ?, ?, ?)",
@@ -445,8 +427,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
         @Override
         public boolean remove(ParkedEvents.Entry entry) throws SQLException {
-            return SqlDatabase.update(
-                            connection,
+            return update(
                             "DELETE FROM sierra_parked" + WHERE + " AND event_sequence = ?",
                             processor,
                             entry.partition(),

@@ -11,8 +11,8 @@ import io.sierra.client.Transaction;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.ProcessorKeys;
-import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.consumer.ProcessorStateKeys;
+import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.io.StringReader;
@@ -124,7 +124,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
             }
             Properties next = new Properties();
             next.putAll(properties);
-            T result = transaction.run(new CheckpointProperties(next));
+            T result = transaction.run(new CheckpointPropertiesEditor(next));
             boolean isDue = System.nanoTime() - savedNanos >= saveNanos && isWorthStoring(next);
             if (!isUrgent && !isDue && hasOnlyMoved(next)) {
                 next.forEach((key, value) -> {
@@ -151,8 +151,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
         return next.keySet().containsAll(properties.keySet())
                 && next.stringPropertyNames().stream()
                         .allMatch(key ->
-                                key.startsWith(ProcessorKeys.ANCHOR)
-                                        || (key.startsWith(ProcessorKeys.POSITION)
+                                key.startsWith(ProcessorStateKeys.ANCHOR)
+                                        || (key.startsWith(ProcessorStateKeys.POSITION)
                                                 && properties.containsKey(key))
                                         || next.getProperty(key)
                                                 .equals(properties.getProperty(key)));
@@ -165,7 +165,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
     private boolean isWorthStoring(Properties next) {
         long passed = 0;
         for (Map.Entry<Integer, Long> position :
-                new CheckpointProperties(next).positions().entrySet()) {
+                new CheckpointPropertiesEditor(next).positions().entrySet()) {
             long stored = storedPositions.getOrDefault(position.getKey(), 0L);
             if (position.getValue() > stored
                     && handled.getOrDefault(position.getKey(), -1L) >= stored) {
@@ -196,14 +196,14 @@ public final class StreamCheckpointStore implements CheckpointStore {
         return false;
     }
 
-    private static CheckpointProperties parse(RawEvent state) {
+    private static CheckpointPropertiesEditor parse(RawEvent state) {
         Properties parsed = new Properties();
         try {
             parsed.load(new StringReader(new String(state.payload(), UTF_8)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new CheckpointProperties(parsed);
+        return new CheckpointPropertiesEditor(parsed);
     }
 
     /** Returns the list of rewinds that the server has applied to a state. The list only grows. */
@@ -238,7 +238,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
 
     private void load(Recorded<RawEvent> last) {
         Recorded<RawEvent> current = currentState(last);
-        if (!new CheckpointProperties(properties)
+        if (!new CheckpointPropertiesEditor(properties)
                 .note(ProjectionReset.NOTE)
                 .startsWith(rewindsIn(current))) {
             unsaved.clear();
@@ -250,8 +250,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
                         "the checkpoints in stream %s were erased: increase the version of the processor to replay all events"
                                 .formatted(stream));
             }
-            CheckpointProperties loaded = parse(current.event());
-            SelectionRegistry before = new CheckpointProperties(properties).selections();
+            CheckpointPropertiesEditor loaded = parse(current.event());
+            SelectionRegistry before = new CheckpointPropertiesEditor(properties).selections();
             SelectionRegistry after = loaded.selections();
             Map<Integer, Long> latest = loaded.positions();
             for (int partition : storedPositions.keySet()) {
@@ -269,7 +269,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
      */
     private void limitBuffered(
             int partition, long stored, SelectionRegistry before, SelectionRegistry after) {
-        String key = ProcessorKeys.POSITION + partition;
+        String key = ProcessorStateKeys.POSITION + partition;
         long buffered = Long.parseLong(unsaved.getOrDefault(key, Long.toString(stored)));
         long valid = buffered;
         if (stored >= 0 && !before.equals(after)) {
@@ -281,16 +281,16 @@ public final class StreamCheckpointStore implements CheckpointStore {
         }
         if (stored < storedPositions.getOrDefault(partition, 0L) || valid < stored) {
             unsaved.remove(key);
-            unsaved.remove(ProcessorKeys.ANCHOR + partition);
+            unsaved.remove(ProcessorStateKeys.ANCHOR + partition);
         } else if (valid < buffered) {
             unsaved.put(key, Long.toString(valid));
-            unsaved.remove(ProcessorKeys.ANCHOR + partition);
+            unsaved.remove(ProcessorStateKeys.ANCHOR + partition);
         }
     }
 
     private void save(Properties next) throws Exception {
-        CheckpointProperties lines = new CheckpointProperties(next);
-        lines.parked().forEach(entry -> lines.park(ParkedEntryFactory.redacted(entry)));
+        CheckpointPropertiesEditor lines = new CheckpointPropertiesEditor(next);
+        lines.parked().forEach(entry -> lines.park(DeadLetterFactory.redacted(entry)));
         StringWriter text = new StringWriter();
         next.store(text, /* comments= */ null);
         ExpectedVersion expected =

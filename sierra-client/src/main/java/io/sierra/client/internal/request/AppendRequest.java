@@ -7,13 +7,16 @@ import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespKeys;
 import io.sierra.client.resp.RespReader;
+import io.sierra.protocol.argument.MistypedAppendCheck;
+import io.sierra.protocol.argument.TimeArgument;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -43,11 +46,6 @@ public final class AppendRequest {
     private static final Pattern OPTION =
             Pattern.compile(
                     "(?i)payload|metadata|timestamp|event_id|expected_version|partition_key");
-
-    /** Event names that {@code EMAPPEND} might parse as the value of an option. */
-    private static final Pattern VALUE = Pattern.compile("(?i)any|exists|empty|.*\\d.*");
-
-    private static final Pattern LOWER_CASE = Pattern.compile("[a-z]");
 
     /** Keeps the event of a deadline from being taken for one of the command's own events. */
     private static final int DEADLINE_INDEX = -1;
@@ -100,7 +98,7 @@ public final class AppendRequest {
 
     /** Returns a stream's partition key, derived from its tag even if the store ignores tags. */
     public static PartitionKey keyOf(String stream) {
-        return KeyRule.TAG.keyOf(StreamId.of(stream));
+        return PartitionKeyRule.TAG.keyOf(StreamId.of(stream));
     }
 
     public void add(
@@ -114,7 +112,7 @@ public final class AppendRequest {
                 ? EventId.generate(
                                 System.currentTimeMillis(), key.hash(), ThreadLocalRandom.current())
                         .toUuid()
-                : EventIds.derive(command.id(), stream, key.hash(), index);
+                : EventIdDeriver.derive(command.id(), stream, key.hash(), index);
     }
 
     /** Sets the deadline of a stream. */
@@ -222,16 +220,17 @@ public final class AppendRequest {
             addOptions(words, write);
         }
         if (sendsIfExists) {
-            words.add(
-                    "IF_EXISTS"); // an older server rejects this as a stream without an event name
+            words.add("IF_EXISTS");
         }
         return List.of(RespConnection.encode(words));
     }
 
     private static boolean looksLikeOption(Write write) {
         return OPTION.matcher(write.stream()).matches()
-                || (VALUE.matcher(write.name()).matches()
-                        && !LOWER_CASE.matcher(write.stream()).find());
+                || MistypedAppendCheck.problemWithNextStream(
+                                write.stream().getBytes(StandardCharsets.UTF_8),
+                                write.name().getBytes(StandardCharsets.UTF_8))
+                        != null;
     }
 
     private byte[] commandOf(Write write) {
@@ -250,7 +249,7 @@ public final class AppendRequest {
         }
         Instant time = write.time();
         if (time != null) {
-            words.addAll(List.of("TIMESTAMP", time.toEpochMilli()));
+            words.addAll(List.of("TIMESTAMP", TimeArgument.of(time.toEpochMilli())));
         }
         addOption(words, "PAYLOAD", write.payload());
         addOption(words, "METADATA", write.metadata());
@@ -339,7 +338,6 @@ public final class AppendRequest {
                 default -> in.skip();
             }
         }
-        Objects.requireNonNull(call).sequence = sequence;
         return new Result((int) partition, sequence, versions);
     }
 

@@ -2,13 +2,14 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.Appended;
 import io.sierra.client.IdConflictException;
+import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.internal.BoundedScan;
+import io.sierra.protocol.consumer.BoundedScanOption;
+import io.sierra.protocol.id.SystemStreams;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,9 +39,9 @@ public final class EventLookup {
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
 
-    public EventLookup(RetryingDispatcher dispatcher) {
+    public EventLookup(RetryingCommandSender dispatcher) {
         this.dispatcher = dispatcher;
     }
 
@@ -60,11 +61,8 @@ public final class EventLookup {
     }
 
     public CompletableFuture<Long> lastVersionAsync(String stream) {
-        List<Object> command =
-                List.of("ESVER", stream, "PARTITION_KEY", AppendRequest.keyOf(stream));
-        return dispatcher.start(
-                RemoteCall.read(
-                        command, AppendRequest.keyOf(stream).hash(), EventLookup::readVersion));
+        ScanTarget log = ScanTarget.ofStream(stream, AppendRequest.keyOf(stream));
+        return dispatcher.start(RemoteCall.read(log.last(), log.scope(), EventLookup::readVersion));
     }
 
     /** Returns true if the node has an event at this version, even an erased event. */
@@ -106,7 +104,7 @@ public final class EventLookup {
                 words.addAll(List.of("NAMES", names.size()));
                 words.addAll(names);
             }
-            words.addAll(BoundedScan.OPTION);
+            words.addAll(BoundedScanOption.OPTION);
             words.addAll(List.of("PREVIEW", 0));
             Page page = dispatcher.call(RemoteCall.read(words, partition, EventLookup::readPage));
             for (StoredEvent event : page.events()) {
@@ -127,7 +125,8 @@ public final class EventLookup {
     public void scanTombstones(
             int partition, long start, long timeoutMillis, Consumer<StoredEvent> visitor)
             throws InterruptedException, ExecutionException, TimeoutException {
-        ScanTarget tombstones = ScanTarget.ofStream("$erased", OwnStreams.keyOfOrders(partition));
+        ScanTarget tombstones =
+                ScanTarget.ofStream("$erased", SystemStreams.keyOfOrders(partition));
         String newest = "+";
         for (int count = 1; ; count = TOMBSTONES_PER_PAGE) { // usually no tombstone is new
             List<Object> words = tombstones.scan(newest, "-");
@@ -155,18 +154,14 @@ public final class EventLookup {
     private record Page(List<StoredEvent> events, long next) {}
 
     private static Page readPage(RespReader in) throws IOException {
-        List<StoredEvent> events = new ArrayList<>();
+        List<StoredEvent> events = List.of();
         boolean hasMore = false;
         long next = -1;
         for (long fields = in.number(); fields > 0; fields--) {
             switch (in.text()) {
                 case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
                 case "next" -> next = readVersion(in);
-                case "events" -> {
-                    for (long left = in.number(); left > 0; left--) {
-                        events.add(StoredEvent.read(in));
-                    }
-                }
+                case "events" -> events = StoredEvent.readAll(in);
                 default -> in.skip();
             }
         }
@@ -179,10 +174,12 @@ public final class EventLookup {
     /** Returns the sequence after a partition's last event, up to which the node can then read. */
     public long end(int partition) {
 
-        return dispatcher.call(
-                        RemoteCall.read(
-                                List.of("EPSEQ", partition), partition, EventLookup::readVersion))
-                + 1;
+        return dispatcher.await(endAsync(partition));
+    }
+
+    public CompletableFuture<Long> endAsync(int partition) {
+        List<Object> command = ScanTarget.ofPartition(partition).last();
+        return dispatcher.start(RemoteCall.read(command, partition, in -> readVersion(in) + 1));
     }
 
     public StreamGeneration generation(String stream) {
@@ -255,9 +252,8 @@ public final class EventLookup {
                         return CompletableFuture.completedFuture(true);
                     }
                     if (System.nanoTime() - since > timeoutNanos) {
-                        throw dispatcher
-                                .exceptions()
-                                .unavailable("timed out waiting for a node to return event " + id);
+                        throw new UnavailableException(
+                                "timed out waiting for a node to return event " + id);
                     }
                     long longer = Math.min(2 * pauseMillis, MAX_BACKOFF_MILLIS);
                     return CompletableFuture.supplyAsync(

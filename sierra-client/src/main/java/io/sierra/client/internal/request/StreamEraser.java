@@ -3,25 +3,31 @@ package io.sierra.client.internal.request;
 import io.sierra.client.CommandId;
 import io.sierra.client.Erased;
 import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespConnection;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
-/** Sends {@code EERASE} for streams that share a partition key. */
+/**
+ * Erases the payloads and metadata of a stream's events with the {@code EERASE} command. One
+ * instance serves streams that share a partition key.
+ */
 public final class StreamEraser {
     /** Separates tombstone ids from the ids of events appended with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$erased ";
 
-    private final RetryingDispatcher dispatcher;
+    private static final RespValue ZERO = new RespValue.Int(0);
+
+    private final RetryingCommandSender dispatcher;
     private final PartitionKey key;
     private final CommandId command;
 
-    public StreamEraser(RetryingDispatcher dispatcher, PartitionKey key, CommandId command) {
+    public StreamEraser(RetryingCommandSender dispatcher, PartitionKey key, CommandId command) {
         this.dispatcher = dispatcher;
         this.key = key;
         this.command = command;
@@ -30,14 +36,13 @@ public final class StreamEraser {
     public Erased erase(String stream, long firstVersion, long lastVersion) {
         List<Object> words = new ArrayList<>(List.of("EERASE", stream, firstVersion));
         words.add(lastVersion == Long.MAX_VALUE ? "+" : lastVersion);
-        words.addAll(List.of("PARTITION_KEY", key));
-        words.addAll(
-                List.of(
-                        "EVENT_ID",
-                        EventIds.derive(
-                                command.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
-        return dispatcher.call(
-                new RemoteCall<>(RespConnection.encode(words), key.hash(), in -> read(stream, in)));
+        UUID id = EventIdDeriver.derive(command.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0);
+        // Without a key, the server fails if the id also has events under another key.
+        if (!key.equals(StreamId.of(stream).defaultPartitionKey())) {
+            words.addAll(List.of("PARTITION_KEY", key));
+        }
+        words.addAll(List.of("EVENT_ID", id));
+        return dispatcher.call(RemoteCall.of(words, key.hash(), in -> read(stream, in)));
     }
 
     /** Reads the reply to {@code EERASE} or {@code ETRIM}. */
@@ -53,20 +58,18 @@ public final class StreamEraser {
                         reply.number("last_version"));
     }
 
-    /** Returns true if no file on any node still contains erased contents of the stream. */
-    public static boolean isDone(RetryingDispatcher dispatcher, String stream) {
+    /** Returns true if no node still has erased contents of the stream, or a readable snapshot. */
+    public static boolean isDone(RetryingCommandSender dispatcher, String stream) {
         return dispatcher.call(
-                new RemoteCall<>(
-                        RespConnection.encode(List.of("EERASED", stream)),
-                        RemoteCall.READ,
-                        StreamEraser::readDone));
+                RemoteCall.of(List.of("EERASED", stream), RemoteCall.READ, StreamEraser::readDone));
     }
 
     private static boolean readDone(RespReader in) throws IOException {
         boolean isDone = true;
         for (long left = in.number(); left > 0; left--) {
-            // The field is null for an unreachable node.
-            isDone &= in.read().asDictionary().get("waiting").equals(new RespValue.Int(0));
+            RespValue.Dictionary node = in.read().asDictionary();
+            // A field is null if its value is unknown, as for an unreachable node.
+            isDone &= node.get("waiting").equals(ZERO) && node.get("snapshots_remain").equals(ZERO);
         }
         return isDone;
     }

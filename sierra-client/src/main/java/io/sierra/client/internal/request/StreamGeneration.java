@@ -1,12 +1,10 @@
 package io.sierra.client.internal.request;
 
-import io.sierra.client.RefusedException;
 import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.ErrorKinds;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,19 +24,9 @@ public record StreamGeneration(long startVersion, long firstRetained, boolean ex
 
     /** Fetches the generation from the stream's leader. */
     public static CompletableFuture<StreamGeneration> of(
-            RetryingDispatcher dispatcher, String stream, PartitionKey key) {
+            RetryingCommandSender dispatcher, String stream, PartitionKey key) {
         List<Object> command = List.of("ESLIFE", stream, "PARTITION_KEY", key);
-        return dispatcher
-                .start(RemoteCall.read(command, key.hash(), StreamGeneration::read))
-                .exceptionallyCompose(failure ->
-                        isOfOlderServer(failure)
-                                ? CompletableFuture.completedFuture(UNTRIMMED)
-                                : CompletableFuture.failedFuture(failure));
-    }
-
-    private static boolean isOfOlderServer(Throwable failure) {
-        return failure instanceof RefusedException rejection
-                && ErrorKinds.isUnknownCommand(String.valueOf(rejection.getMessage()));
+        return dispatcher.start(RemoteCall.read(command, key.hash(), StreamGeneration::read));
     }
 
     private static StreamGeneration read(RespReader in) throws IOException {

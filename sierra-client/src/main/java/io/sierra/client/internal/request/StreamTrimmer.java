@@ -2,31 +2,34 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.CommandId;
 import io.sierra.client.Erased;
+import io.sierra.client.RefusedException;
+import io.sierra.client.TrimMode;
 import io.sierra.client.Trimmed;
 import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespConnection;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.resp.RespReader;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends {@code ETRIM} for one stream. */
+/** Removes the oldest events of one stream with the {@code ETRIM} command. */
 public final class StreamTrimmer {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     /** Separates tombstone ids from the ids of other events stored with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$trimmed ";
 
-    private final RetryingDispatcher dispatcher;
+    private final RetryingCommandSender dispatcher;
     private final String stream;
     private final PartitionKey key;
 
-    public StreamTrimmer(RetryingDispatcher dispatcher, String stream, PartitionKey key) {
+    public StreamTrimmer(RetryingCommandSender dispatcher, String stream, PartitionKey key) {
         this.dispatcher = dispatcher;
         this.stream = stream;
         this.key = key;
@@ -39,15 +42,42 @@ public final class StreamTrimmer {
 
     /** Sends the trim. {@code extent} is {@code KEEP n}, {@code BEFORE version} or {@code ALL}. */
     public CompletableFuture<Trimmed> start(CommandId id, Object... extent) {
+        return send(commandOf(id, extent));
+    }
+
+    /** Like {@link #start}, but waits for the result. */
+    public Trimmed trim(CommandId id, TrimMode mode, Object... extent) {
+        if (Objects.requireNonNull(mode, "mode") == TrimMode.FORCE) {
+            List<Object> words = commandOf(id, extent);
+            words.add("FORCE");
+            try {
+                return dispatcher.await(send(words));
+            } catch (RefusedException e) {
+                // A server before 0.11.0 rejects the option, and never waits for groups.
+                if (!String.valueOf(e.getMessage()).endsWith("but got 'FORCE'")) {
+                    throw e;
+                }
+            }
+        }
+        RemoteCall<Trimmed> call =
+                RemoteCall.waiting(commandOf(id, extent), key.hash(), this::read);
+        return dispatcher.await(dispatcher.start(call));
+    }
+
+    private List<Object> commandOf(CommandId id, Object... extent) {
         List<Object> words = new ArrayList<>(List.of("ETRIM", stream));
         words.addAll(List.of(extent));
-        words.addAll(List.of("PARTITION_KEY", key));
-        words.addAll(
-                List.of(
-                        "EVENT_ID",
-                        EventIds.derive(id.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
-        return dispatcher.start(
-                new RemoteCall<>(RespConnection.encode(words), key.hash(), this::read));
+        // Without a key, the server reports a stream that exists only under another key.
+        if (!key.equals(StreamId.of(stream).defaultPartitionKey())) {
+            words.addAll(List.of("PARTITION_KEY", key));
+        }
+        UUID eventId = EventIdDeriver.derive(id.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0);
+        words.addAll(List.of("EVENT_ID", eventId));
+        return words;
+    }
+
+    private CompletableFuture<Trimmed> send(List<Object> words) {
+        return dispatcher.start(RemoteCall.of(words, key.hash(), this::read));
     }
 
     private Trimmed read(RespReader in) throws IOException {
@@ -57,7 +87,7 @@ public final class StreamTrimmer {
 
     /**
      * Trims superseded events in the background. Does nothing without permission, or in a store
-     * where nothing has expired yet, because older servers cannot open a trimmed store.
+     * where nothing has expired yet, because the first trim changes the format of the store.
      *
      * @param version the version of the new event
      * @param batch the minimum number of events per trim, because each trim causes compaction

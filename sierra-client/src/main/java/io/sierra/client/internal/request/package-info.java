@@ -1,6 +1,6 @@
 /**
- * Encodes appends, reads, erasures and trims, and decodes their replies. Start with {@link
- * io.sierra.client.internal.request.AppendRequest}.
+ * Translates the client's appends, reads, erasures and trims into server commands, and decodes the
+ * replies. Start with {@link AppendRequest}.
  */
 @NullMarked
 package io.sierra.client.internal.request;

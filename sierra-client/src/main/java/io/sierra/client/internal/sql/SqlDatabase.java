@@ -477,7 +477,7 @@ public final class SqlDatabase {
         for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
                 return hasState(sql, TRANSIENT)
-                        || (hasState(sql, MISSING) && !DataErrors.includes(sql))
+                        || (hasState(sql, MISSING) && !DataErrorClassifier.includes(sql))
                         || MySqlErrors.isReadOnly(sql)
                         || sql.getErrorCode() == LOCK_WAIT_TIMEOUT
                         || sql.getErrorCode() == RECORD_CHANGED;
@@ -494,7 +494,7 @@ public final class SqlDatabase {
     public static boolean isAmbiguous(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof SQLException sql) {
-                return !DataErrors.includes(sql);
+                return !DataErrorClassifier.includes(sql);
             }
         }
         return false;

@@ -2,21 +2,17 @@ package io.sierra.client.internal.subscription;
 
 import io.sierra.client.DivergedException;
 import io.sierra.client.Positions;
-import io.sierra.client.internal.connection.ExceptionFactory;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
-import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespReader;
-import io.sierra.client.resp.RespValue;
-import java.io.IOException;
-import java.util.ArrayList;
+import io.sierra.client.internal.connection.RetryingCommandSender;
+import io.sierra.client.internal.request.EventLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /**
  * The parts of a client that subscriptions need in order to open their own connections.
@@ -27,13 +23,10 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public record ClientContext(
         NodeConnector connector,
-        RetryingDispatcher dispatcher,
+        RetryingCommandSender dispatcher,
         Set<SubscriptionTask> subscriptions,
         Map<Object, DivergedException> divergences,
-        EndPositionsCache recentEnds) {
-    public ExceptionFactory exceptions() {
-        return dispatcher.exceptions();
-    }
+        PartitionEndPositionCache recentEnds) {
 
     public int firstNode() {
         return ThreadLocalRandom.current().nextInt(dispatcher.addresses().size());
@@ -50,15 +43,10 @@ public record ClientContext(
     }
 
     private CompletableFuture<Positions> endPositions(int partitions) {
-        List<CompletableFuture<Long>> ends = new ArrayList<>();
-        for (int partition = 0; partition < partitions; partition++) {
-            ends.add(
-                    dispatcher.start(
-                            RemoteCall.read(
-                                    List.of("EPSEQ", partition),
-                                    partition,
-                                    ClientContext::readEnd)));
-        }
+        List<CompletableFuture<Long>> ends =
+                IntStream.range(0, partitions)
+                        .mapToObj(new EventLookup(dispatcher)::endAsync)
+                        .toList();
         return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
                 .thenApply(done -> {
                     Map<Integer, Long> next = new HashMap<>();
@@ -67,9 +55,5 @@ public record ClientContext(
                     }
                     return new Positions(next);
                 });
-    }
-
-    private static long readEnd(RespReader in) throws IOException {
-        return in.read() instanceof RespValue.Int last ? last.value() + 1 : 0;
     }
 }

@@ -2,42 +2,51 @@ package io.sierra.client.internal.subscription;
 
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
-import io.sierra.client.internal.history.DivergenceCheck;
+import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.ErrorKinds;
-import io.sierra.protocol.internal.FeedToken;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Polls all partitions in time order with {@code EFEED}, on one connection. */
+/**
+ * Reads a subscription's events on one connection by polling the server's feed ({@code EFEED}),
+ * which merges all partitions in time order.
+ */
 final class FeedReader {
     private static final int MAX_NAME_BYTES = 255;
 
     /** Limits how late a processor learns that events behind its position have expired. */
     private static final long MAX_BATCH_NANOS = 250_000_000;
 
-    private final NodeLink link;
+    private final SubscriptionConnection link;
     private final SubscriptionCursor cursor;
-    private final DivergenceCheck history;
-    private final IdleSubscriptionCheck stalls;
+    private final CheckpointDivergenceCheck history;
+    private final StalledSubscriptionDetector stalls;
     private final String name;
-    private StreamPrefixes prefixes;
+    private final StreamPrefixes prefixes;
     private boolean isFirstPage = true;
     private long batchNanos = System.nanoTime() - MAX_BATCH_NANOS;
 
     /** Creates a reader that operators see in {@code ESUBS} as {@code name}. */
-    FeedReader(NodeLink link, DivergenceCheck history, String name) {
+    FeedReader(SubscriptionConnection link, CheckpointDivergenceCheck history, String name) {
         this.link = link;
         this.cursor = link.cursor();
         this.history = history;
-        this.stalls = new IdleSubscriptionCheck(cursor, link.partitions());
+        this.stalls = new StalledSubscriptionDetector(cursor, link.partitions());
         this.name = acceptable(name);
-        this.prefixes = cursor.scope.prefixes();
+        this.prefixes = withinLimit(cursor.scope.prefixes());
+    }
+
+    /** The selections of several application releases may together have too many prefixes. */
+    private static StreamPrefixes withinLimit(StreamPrefixes prefixes) {
+        return prefixes.each().size() <= StreamPrefixes.MAX_COUNT
+                ? prefixes
+                : StreamPrefixes.of(prefixes.common());
     }
 
     /** Shortens a name and replaces its control characters, as the server requires. */
@@ -50,24 +59,15 @@ final class FeedReader {
     }
 
     /**
-     * Delivers one page. Returns false if the node is too old to have {@code EFEED}.
+     * Delivers one page.
      *
      * @param onAccepted runs before the delivery
      */
-    boolean read(Runnable onAccepted) throws IOException {
+    void read(Runnable onAccepted) throws IOException {
         link.send(command());
         RespReader in = link.server().reader();
         if (in.peek() == '-') {
             String error = in.error();
-            if (ErrorKinds.isUnknownCommand(error)) {
-                return false;
-            }
-            if (error.startsWith("INVALIDARG") && !prefixes.isSingle()) {
-                prefixes =
-                        StreamPrefixes.of(
-                                prefixes.common()); // servers before 0.6.0 accept one prefix
-                return read(onAccepted);
-            }
             if (error.startsWith("DIVERGED")) {
                 throw history.diverged("has passed events that the store no longer has");
             }
@@ -80,7 +80,6 @@ final class FeedReader {
         if (probe != null) {
             stalls.onReply(link.requireSuccess(link.server().call(probe.toArray())));
         }
-        return true;
     }
 
     private List<Object> command() {
@@ -97,23 +96,19 @@ final class FeedReader {
         words.addAll(link.filter(prefixes));
         words.addAll(List.of("NAME", name));
         if (!isFirstPage) {
-            words.addAll(List.of("BLOCK", NodeLink.HEARTBEAT_MILLIS));
+            words.addAll(List.of("BLOCK", SubscriptionConnection.HEARTBEAT_MILLIS));
         }
         return words;
     }
 
     /** Reads the whole page before delivering it, so that a slow handler holds no server memory. */
     private void readPage(RespReader in) throws IOException {
-        List<StoredEvent> events = new ArrayList<>();
+        List<StoredEvent> events = List.of();
         String text = "";
         boolean hasExpired = false;
         for (long fields = in.number(); fields > 0; fields--) {
             switch (in.text()) {
-                case "events" -> {
-                    for (long left = in.number(); left > 0; left--) {
-                        events.add(StoredEvent.read(in));
-                    }
-                }
+                case "events" -> events = StoredEvent.readAll(in);
                 case "token" -> text = in.text();
                 case "expired" -> hasExpired = in.read().equals(new RespValue.Bool(true));
                 default -> in.skip();

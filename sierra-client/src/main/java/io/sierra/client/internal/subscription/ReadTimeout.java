@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * keeps timing out is slow instead of frozen, so the timeout then grows until the replies arrive.
  */
 final class ReadTimeout {
-    private static final int MIN_MILLIS = 3 * NodeLink.HEARTBEAT_MILLIS;
+    private static final int MIN_MILLIS = 3 * SubscriptionConnection.HEARTBEAT_MILLIS;
     private static final int MAX_MILLIS = 16 * MIN_MILLIS;
     private static final long HALF_LIFE_NANOS = TimeUnit.SECONDS.toNanos(30);
 

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  */
 final class SubscriptionCursor {
     final SubscriptionFilter scope;
-    final PositionWaitList waits = new PositionWaitList();
+    final PositionWaiters waits = new PositionWaiters();
 
     /** Receives each checkpoint before which all events were delivered or filtered out. */
     BiConsumer<Integer, AnchoredCheckpoint> listener = (partition, checkpoint) -> {};
@@ -30,9 +30,6 @@ final class SubscriptionCursor {
     long batch;
 
     private final Consumer<StoredEvent> handler;
-
-    /** Receives the partition and sequence of each event before the handler gets the event. */
-    BiConsumer<Integer, Long> onDelivery = (partition, sequence) -> {};
 
     /** The checkpoints by partition; absent for partitions that start at 0. */
     private final Map<Integer, AnchoredCheckpoint> partitions = new ConcurrentHashMap<>();
@@ -91,7 +88,6 @@ final class SubscriptionCursor {
     }
 
     void deliver(StoredEvent event) {
-        onDelivery.accept(event.partition(), event.sequence());
         handler.accept(event);
         if (scope.stream() != null) {
             stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());

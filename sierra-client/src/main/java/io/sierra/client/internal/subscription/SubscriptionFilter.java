@@ -1,6 +1,6 @@
 package io.sierra.client.internal.subscription;
 
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -3,16 +3,18 @@ package io.sierra.client.internal.subscription;
 import io.sierra.client.Appended;
 import io.sierra.client.DivergedException;
 import io.sierra.client.Positions;
+import io.sierra.client.RefusedException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
 import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.DaemonThreads;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
-import io.sierra.client.internal.history.DivergenceCheck;
-import io.sierra.client.internal.history.PositionVerifier;
+import io.sierra.client.internal.history.CheckpointDivergenceCheck;
+import io.sierra.client.internal.history.CheckpointVerifier;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
@@ -45,8 +47,8 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     private final String name;
     private final ClientContext context;
-    private final DivergenceCheck history;
-    private final PositionVerifier verifier;
+    private final CheckpointDivergenceCheck history;
+    private final CheckpointVerifier verifier;
     private final SubscriptionCursor cursor;
     private final List<String> names;
 
@@ -54,9 +56,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
     private final Thread thread;
     private final ReadTimeout readTimeout = new ReadTimeout();
     private final CountDownLatch closing = new CountDownLatch(1);
-
-    /** Completes when the subscription ends, with the failure if there was one. */
-    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     /**
      * The partitions that are left out because their history could not be checked. Each has a
@@ -67,7 +66,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
     /** The name under which all partitions are read in time order; null to subscribe instead. */
     private @Nullable String feedName;
 
-    private boolean hasLoggedFallback;
     private long pauseMillis;
 
     @Published private volatile State state = waiting("the first connection");
@@ -83,7 +81,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
     public SubscriptionRunner(
             String name,
             ClientContext context,
-            DivergenceCheck history,
+            CheckpointDivergenceCheck history,
             SubscriptionFilter scope,
             List<String> names,
             Positions start,
@@ -92,18 +90,17 @@ public final class SubscriptionRunner extends SubscriptionTask {
         this.name = name;
         this.context = context;
         this.history = history;
-        this.verifier = new PositionVerifier(history);
+        this.verifier = new CheckpointVerifier(history);
         this.cursor = new SubscriptionCursor(scope, start, handler);
         this.names = names;
 
         this.onCaughtUp = onCaughtUp;
 
-        this.thread = new Thread(this::run, "sierra-subscription");
-        thread.setDaemon(true);
+        this.thread = DaemonThreads.named("sierra-subscription").newThread(this::run);
     }
 
     /**
-     * Reads all partitions in time order from nodes that support it. Call this before starting.
+     * Reads all partitions in time order. Call this before starting.
      *
      * @param consumer the name that operators see
      */
@@ -171,11 +168,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
         return cursor.scope.stream() == null || stream.equals(cursor.scope.stream());
     }
 
-    @Override
-    public void join() {
-        join(end);
-    }
-
     /** Closes and waits uninterruptibly for the end, then rethrows any failure. */
     public void closeAndJoin() {
         close();
@@ -229,7 +221,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
         try {
             OpenedConnection opened = context.connector().open(node);
             connection = opened.connection();
-            cursor.onDelivery = opened.barriers()::onDelivery;
             if (!isClosed()) {
                 opened.socket().setSoTimeout(readTimeout.millis());
                 read(opened.connection(), opened.socket(), opened.partitions());
@@ -241,7 +232,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
             onLost(node, "silent");
         } catch (NodeConnector.LoginRejectedException e) {
             if (context.connector().unreachable().isLoginRejected()) {
-                throw context.exceptions().refused(String.valueOf(e.getMessage()));
+                throw new RefusedException(String.valueOf(e.getMessage()));
             }
             onLost(node, e.getMessage());
         } catch (IOException e) {
@@ -260,27 +251,19 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
             throw new IOException("the subscribed partitions are unavailable");
         }
-        NodeLink link = new NodeLink(server, partitions, cursor, names, context.exceptions());
-        if (feedName == null || !readFeed(new FeedReader(link, history, feedName), socket)) {
+        SubscriptionConnection link = new SubscriptionConnection(server, partitions, cursor, names);
+        if (feedName == null) {
             readPushes(link, socket);
+        } else {
+            readFeed(new FeedReader(link, history, feedName), socket);
         }
     }
 
-    /** Returns false if the node has no feed. */
-    private boolean readFeed(FeedReader feed, Socket socket) throws IOException {
+    private void readFeed(FeedReader feed, Socket socket) throws IOException {
         while (!isClosed()) {
-            if (!feed.read(this::onConnected)) {
-                LOG.log(
-                        hasLoggedFallback ? Level.DEBUG : Level.WARNING,
-                        "{0} receives events in order only within each partition, because the"
-                                + " server is too old to support EFEED",
-                        history.consumer());
-                hasLoggedFallback = true;
-                return false;
-            }
+            feed.read(this::onConnected);
             readTimeout.onData(socket);
         }
-        return true;
     }
 
     private void onConnected() {
@@ -289,12 +272,12 @@ public final class SubscriptionRunner extends SubscriptionTask {
         }
     }
 
-    private void readPushes(NodeLink link, Socket socket) throws IOException {
+    private void readPushes(SubscriptionConnection link, Socket socket) throws IOException {
         State connected =
                 unavailable.isEmpty()
                         ? RUNNING
                         : waiting("unavailable partitions " + unavailable.keySet());
-        PushReader pushes = new PushReader(link, this::reportCaughtUp);
+        PushedEventReader pushes = new PushedEventReader(link, this::reportCaughtUp);
         pushes.subscribe(cursor.scope.partitions().isEmpty() && unavailable.isEmpty());
         while (!isClosed() && !hasPartitionReturned()) {
             if (pushes.awaitPush() && !state.equals(connected)) {

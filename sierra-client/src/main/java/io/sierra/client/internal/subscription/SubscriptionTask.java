@@ -10,13 +10,19 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The background work behind a {@link Subscription}, which documents the abstract methods. */
+/**
+ * The base class of the background tasks that consume events: subscriptions, processors and
+ * consumer group workers. Applications control a task through a {@link Subscription}, which
+ * documents the abstract methods.
+ */
 public abstract class SubscriptionTask implements AutoCloseable {
     public static final State RUNNING = new State(Status.RUNNING, "");
+
+    /** Completes when the task has ended, with the first failure if there was one. */
+    protected final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     public static State waiting(String reason) {
         return new State(Status.WAITING, reason);
@@ -43,22 +49,20 @@ public abstract class SubscriptionTask implements AutoCloseable {
                         + " Processor's intoSql() or forEach()");
     }
 
-    public abstract void join();
-
     /** Waits until a closed task has stored its last checkpoints or acknowledgements, if any. */
     public void awaitProgressStored(long timeoutNanos) {}
 
     /**
      * Waits for {@code end} despite an interrupt, which often is what shuts an application down.
      */
-    protected static boolean endsWithin(CompletableFuture<?> end, long timeoutNanos) {
+    protected final boolean endsWithin(long timeoutNanos) {
         return end.thenApply(result -> true)
                 .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
                 .join();
     }
 
     /** Waits for {@code end} and throws the failure that it holds. Returns early if interrupted. */
-    protected static void join(Future<Optional<RuntimeException>> end) {
+    public final void join() {
         try {
             Optional<RuntimeException> failure = end.get();
             if (failure.isPresent()) {

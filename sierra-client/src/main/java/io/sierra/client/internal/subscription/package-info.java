@@ -1,6 +1,7 @@
 /**
- * Runs subscriptions and resumes them after a lost connection. Start with {@link
- * io.sierra.client.internal.subscription.SubscriptionRunner}.
+ * Runs the client's subscriptions, each on its own connection and thread. A subscription receives
+ * pushed events or polls the time-ordered feed, and resumes from its checkpoints on another node
+ * after a failure. Start with {@link SubscriptionRunner}.
  */
 @NullMarked
 package io.sierra.client.internal.subscription;

@@ -2,7 +2,6 @@ package io.sierra.client.internal.connection;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.client.ClientFixtures;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
@@ -28,16 +27,13 @@ final class FakeNode implements AutoCloseable {
                 "",
                 List.of(address),
                 discovers,
+                /* readsLocally= */ false,
                 /* clusterId= */ null);
     }
 
-    RetryingDispatcher dispatcher(NodeConnector connector, int partitions) {
-        return new RetryingDispatcher(
-                List.of(address),
-                connector,
-                ClientFixtures.EXCEPTIONS,
-                Duration.ofMinutes(1),
-                partitions);
+    RetryingCommandSender dispatcher(NodeConnector connector, int partitions) {
+        return new RetryingCommandSender(
+                List.of(address), connector, Duration.ofMinutes(1), partitions);
     }
 
     /** Starts to accept connections. {@code replies} maps the words of a command to RESP text. */

@@ -3,16 +3,17 @@ package io.sierra.client.internal.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.client.ClientFixtures;
 import io.sierra.client.OutcomeUnknownException;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,12 +22,14 @@ import org.junit.jupiter.api.Timeout;
 final class NodeSessionTest {
 
     private final CompletableFuture<Void> election = new CompletableFuture<>();
+    private final Semaphore slowCalls = new Semaphore(0);
     private final List<String> executed = new CopyOnWriteArrayList<>();
 
     /** An append named "slow" waits for the election. */
     private String replyTo(List<String> words) {
         String name = words.get(0);
         if (name.equals("slow")) {
+            slowCalls.release();
             election.join();
         }
         executed.add(name);
@@ -34,19 +37,63 @@ final class NodeSessionTest {
     }
 
     private static CompletableFuture<RespValue> append(
-            RetryingDispatcher dispatcher, String name, int keyHash) {
+            RetryingCommandSender dispatcher, String name, int keyHash) {
         return dispatcher.start(
                 new RemoteCall<>(RespConnection.encode(List.of(name)), keyHash, RespReader::read));
+    }
+
+    private static CompletableFuture<RespValue> trim(
+            RetryingCommandSender dispatcher, String name, int keyHash) {
+        return dispatcher.start(RemoteCall.waiting(List.of(name), keyHash, RespReader::read));
+    }
+
+    @Test
+    void waitingTrims_delayNoAppend() throws IOException {
+        try (FakeNode node = new FakeNode();
+                RetryingCommandSender dispatcher =
+                        node.dispatcher(node.connector(/* discovers= */ false), 2)) {
+            node.serve(this::replyTo);
+            List<CompletableFuture<RespValue>> trims = new ArrayList<>();
+            for (int keyHash = 0; keyHash < 4; keyHash++) {
+                trims.add(trim(dispatcher, "slow", keyHash));
+                slowCalls.acquireUninterruptibly();
+            }
+
+            append(dispatcher, "other", 4).join();
+
+            election.complete(null);
+            trims.forEach(CompletableFuture::join);
+        } finally {
+            election.complete(null);
+        }
+    }
+
+    @Test
+    void waitingTrim_neverOvertakesAnAppendToItsStream() throws IOException {
+        try (FakeNode node = new FakeNode();
+                RetryingCommandSender dispatcher =
+                        node.dispatcher(node.connector(/* discovers= */ false), 2)) {
+            node.serve(this::replyTo);
+            CompletableFuture<RespValue> slow = append(dispatcher, "slow", 0);
+            CompletableFuture<RespValue> sameStream = trim(dispatcher, "trim", 0);
+            trim(dispatcher, "other", 1).join();
+
+            election.complete(null);
+            CompletableFuture.allOf(slow, sameStream).join();
+
+            assertThat(executed.stream().distinct()).containsSubsequence("other", "slow", "trim");
+        } finally {
+            election.complete(null);
+        }
     }
 
     @Test
     void resentAppendThatExpectsAFutureVersion_hasAnUnknownOutcome() throws IOException {
         try (FakeNode node = new FakeNode();
-                RetryingDispatcher dispatcher =
-                        new RetryingDispatcher(
+                RetryingCommandSender dispatcher =
+                        new RetryingCommandSender(
                                 List.of(node.address),
                                 node.connector(/* discovers= */ false),
-                                ClientFixtures.EXCEPTIONS,
                                 Duration.ofSeconds(1),
                                 2)) {
             node.serve(words ->
@@ -64,7 +111,7 @@ final class NodeSessionTest {
     @Test
     void bypass_neverLetsAnAppendOvertakeItsStream() throws IOException {
         try (FakeNode node = new FakeNode();
-                RetryingDispatcher dispatcher =
+                RetryingCommandSender dispatcher =
                         node.dispatcher(node.connector(/* discovers= */ false), 2)) {
             node.serve(this::replyTo);
             CompletableFuture<RespValue> slow = append(dispatcher, "slow", 0);

@@ -2,6 +2,7 @@ package io.sierra.client.internal.projection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.resp.StoredEvent;
 import java.util.List;
 import java.util.Random;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class PartitionQueueTest {
     private final PartitionQueue queue =
-            new PartitionQueue(3, 10, SelectionRegistry.NONE, new QueueBudget());
+            new PartitionQueue(
+                    3, AnchoredCheckpoint.at(10), SelectionRegistry.NONE, new QueueMemoryLimiter());
 
     private static StoredEvent event(long sequence) {
         byte[] nothing = {};
@@ -34,7 +36,7 @@ class PartitionQueueTest {
     void skippedEvents_countAsHandled_onceQueueIsEmpty() {
         StoredEvent waiting = event(12);
         queue.add(waiting);
-        queue.skipTo(20);
+        queue.skipTo(AnchoredCheckpoint.at(20));
         assertThat(queue.handledPosition()).isEqualTo(12);
         queue.finish(waiting);
         assertThat(queue.handledPosition()).isEqualTo(20);
@@ -51,7 +53,7 @@ class PartitionQueueTest {
     @Test
     void rewoundCheckpoint_requiresResubscribingAtCheckpoint() {
         queue.add(event(12));
-        queue.moveTo(4);
+        queue.moveTo(AnchoredCheckpoint.at(4));
         assertThat(queue.needsResubscribe()).isTrue();
         assertThat(queue.add(event(13))).isFalse();
         assertThat(queue.prepareResubscribe()).isEqualTo(4);
@@ -62,7 +64,7 @@ class PartitionQueueTest {
     void redeliveredEvent_onlyNewCopyIsHandled() {
         StoredEvent first = event(12);
         queue.add(first);
-        queue.moveTo(4);
+        queue.moveTo(AnchoredCheckpoint.at(4));
         queue.prepareResubscribe();
         StoredEvent again = event(12);
         queue.add(again);
@@ -78,7 +80,7 @@ class PartitionQueueTest {
         queue.close();
         assertThat(queue.begin(1)).isEmpty();
         assertThat(queue.add(event(13))).isFalse();
-        queue.skipTo(14);
+        queue.skipTo(AnchoredCheckpoint.at(14));
         assertThat(queue.isIdle()).isFalse();
         queue.finish(waiting);
         queue.end();
@@ -90,8 +92,9 @@ class PartitionQueueTest {
     @Test
     void batches_startAtCheckpoint_andHaveNoGaps() throws Exception {
         long end = 100_000;
-        QueueBudget memory = new QueueBudget();
-        PartitionQueue shared = new PartitionQueue(3, 0, SelectionRegistry.NONE, memory);
+        QueueMemoryLimiter memory = new QueueMemoryLimiter();
+        PartitionQueue shared =
+                new PartitionQueue(3, AnchoredCheckpoint.at(0), SelectionRegistry.NONE, memory);
         CompletableFuture<Void> receiver =
                 CompletableFuture.runAsync(() -> receive(shared, memory, end));
         Random random = new Random(51);
@@ -107,7 +110,7 @@ class PartitionQueueTest {
                 assertThat(batch.get(batch.size() - 1).sequence())
                         .isEqualTo(stored + batch.size() - 1);
                 int step = random.nextInt(50) == 0 ? random.nextInt(-30, 30) : batch.size();
-                shared.moveTo(Math.max(0, stored + step));
+                shared.moveTo(AnchoredCheckpoint.at(Math.max(0, stored + step)));
                 shared.end();
             }
         } finally {
@@ -117,7 +120,7 @@ class PartitionQueueTest {
         receiver.get(1, TimeUnit.MINUTES);
     }
 
-    private static void receive(PartitionQueue queue, QueueBudget memory, long end) {
+    private static void receive(PartitionQueue queue, QueueMemoryLimiter memory, long end) {
         long next = 0;
         while (!queue.isClosed()) {
             if (queue.needsResubscribe()) {

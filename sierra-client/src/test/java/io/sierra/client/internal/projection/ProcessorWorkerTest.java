@@ -7,7 +7,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.Transaction;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
-import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import java.io.IOException;
@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProcessorWorkerTest {
     private static final int PARTITION = 3;
 
-    private final CheckpointProperties lines = new CheckpointProperties(new Properties());
+    private final CheckpointPropertiesEditor lines =
+            new CheckpointPropertiesEditor(new Properties());
     private final Thread processor = Thread.currentThread();
     private final CompletableFuture<Void> taskIsStoring = new CompletableFuture<>();
     private final CompletableFuture<Void> taskMayStore = new CompletableFuture<>();
@@ -52,13 +53,13 @@ class ProcessorWorkerTest {
             };
 
     private final KeyedExecutor executor = new KeyedExecutor(1, "größe");
-    private final RetryingDispatcher dispatcher = unusedDispatcher();
+    private final RetryingCommandSender dispatcher = unusedDispatcher();
     private final ProcessorWorker<RawEvent> worker =
-            new SingleEventWorker<>(
+            new PerEventProcessorWorker<>(
                     store,
                     executor,
                     ClientFixtures.RAW_DECODER,
-                    new HandledEvents("", Map.of()),
+                    new ProcessorSelection("", Map.of()),
                     new EventLookup(dispatcher),
                     new ProcessorWorker.RetryPolicy(0, Duration.ZERO),
                     event -> {});
@@ -75,8 +76,12 @@ class ProcessorWorkerTest {
         lines.begin(PARTITION);
         assertThat(lines.move(PARTITION, 0, 10)).isTrue();
         PartitionQueue queue =
-                new PartitionQueue(PARTITION, 10, lines.selections(), new QueueBudget());
-        queue.skipTo(20);
+                new PartitionQueue(
+                        PARTITION,
+                        AnchoredCheckpoint.at(10),
+                        lines.selections(),
+                        new QueueMemoryLimiter());
+        queue.skipTo(AnchoredCheckpoint.at(20));
         return queue;
     }
 
@@ -96,7 +101,7 @@ class ProcessorWorkerTest {
     @Test
     void finalCheckpoint_doesNotOvertakeReplayAfterReset() {
         PartitionQueue queue = advancedQueue();
-        lines.setSelections(lines.selections().afterReset(new HandledEvents("", Map.of())));
+        lines.setSelections(lines.selections().afterReset(new ProcessorSelection("", Map.of())));
         lines.setNote(ProjectionReset.NOTE, lines.selections().revision());
         queue.requireCheckpointPast(19);
         assertThat(lines.move(PARTITION, 10, 15)).isTrue();
@@ -151,16 +156,13 @@ class ProcessorWorkerTest {
     void finalCheckpoint_isStoredAfterInFlightCheckpoint() throws Exception {
         try {
             Map<Integer, PartitionQueue> queues =
-                    worker.open(Set.of(PARTITION), lines.selections(), new QueueBudget());
+                    worker.open(Set.of(PARTITION), lines.selections(), new QueueMemoryLimiter());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
-            queue.skipTo(10);
-            worker.onTick(
-                    queues,
-                    worker.poll(),
-                    /* storesSkips= */ true,
-                    new ExpiredEvents("", /* failure= */ null));
+            queue.skipTo(AnchoredCheckpoint.at(10));
+            worker.onTick(queues, worker.poll(), new ExpiredEventPolicy("", /* failure= */ null));
+
             taskIsStoring.get(1, TimeUnit.MINUTES);
-            queue.skipTo(20);
+            queue.skipTo(AnchoredCheckpoint.at(20));
             queue.close();
             assertThat(queue.isIdle()).isFalse();
 
@@ -175,7 +177,7 @@ class ProcessorWorkerTest {
     }
 
     /** Returns a dispatcher that never connects, because the test sends nothing. */
-    private static RetryingDispatcher unusedDispatcher() {
+    private static RetryingCommandSender unusedDispatcher() {
         List<NodeAddress> nodes = List.of(NodeAddress.parse("unused.invalid"));
         NodeConnector connector =
                 NodeConnector.of(
@@ -185,13 +187,10 @@ class ProcessorWorkerTest {
                         "",
                         nodes,
                         /* discovers= */ false,
+                        /* readsLocally= */ false,
                         /* clusterId= */ null);
-        return new RetryingDispatcher(
-                nodes,
-                connector,
-                ClientFixtures.EXCEPTIONS,
-                Duration.ofSeconds(1),
-                /* partitions= */ 32);
+        return new RetryingCommandSender(
+                nodes, connector, Duration.ofSeconds(1), /* partitions= */ 32);
     }
 
     private static void awaitEnd(KeyedExecutor executor) throws Exception {

@@ -5,21 +5,20 @@ import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.connection.AppendReply;
+import io.sierra.server.connection.AppendReplyFormat;
 import io.sierra.server.connection.Request;
-import io.sierra.server.resp.Arguments;
 import java.util.List;
 
 /**
- * {@code EAPPEND <stream_id> <event_name> [EVENT_ID <uuid>] [PARTITION_KEY <uuid>]
- * [EXPECTED_VERSION <version|any|exists|empty>] [TIMESTAMP <ms> [FRACTION <n> [AFTER <stream_id>
- * <version>]]] [PAYLOAD <data>] [METADATA <data>]}, or {@code EAPPEND <stream_id> <event_name>
- * <payload>} followed by options other than PAYLOAD.
+ * Appends one event to a stream: {@code EAPPEND <stream_id> <event_name> [VERBATIM] [EVENT_ID
+ * <uuid>] [PARTITION_KEY <uuid>] [EXPECTED_VERSION <version|any|exists|empty>] [TIMESTAMP <ms>
+ * [FRACTION <n> [AFTER <stream_id> <version>]]] [PAYLOAD <data>] [METADATA <data>]}. The payload
+ * may instead follow the event name directly.
  */
-public final class AppendCommand implements ServerCommand {
+final class AppendCommand implements ServerCommand {
     private static final String FORM =
             "the form is EAPPEND <stream_id> <event_name> [PAYLOAD <data>] [METADATA <data>]"
                     + " [EXPECTED_VERSION <version>] [EVENT_ID <uuid>] [PARTITION_KEY <uuid>]"
@@ -29,7 +28,7 @@ public final class AppendCommand implements ServerCommand {
                     + " input";
 
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         EventArguments draft = EventArguments.take(words, "stream id");
         boolean hasPositionalPayload = draft.takePositionalPayload(words);
         PartitionKey explicitKey = null;
@@ -37,20 +36,22 @@ public final class AppendCommand implements ServerCommand {
         while (!words.atEnd()) {
             if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
                 PartitionKey key = words.takeOptionalKey();
-                Words.requireFirst(explicitKey == null, "partition key");
+                ArgumentCursor.requireFirst(explicitKey == null, "partition key");
                 explicitKey = key;
             } else if (words.takeKeyword("FRACTION")) {
                 draft.takeFraction(words);
                 after = words.takeKeyword("AFTER") ? takePredecessor(words) : null;
             } else if (hasPositionalPayload && words.isKeyword(EventArguments.PAYLOAD)) {
-                throw Words.invalidArgument("payload already specified as third value: " + FORM);
+                throw ArgumentCursor.invalidArgument(
+                        "payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
                 draft.refuseMisspelledOption(words);
                 throw hasPositionalPayload && words.isText()
-                        ? Words.invalidArgument("too many values: " + FORM)
+                        ? ArgumentCursor.invalidArgument("too many values: " + FORM)
                         : words.unexpected(OPTIONS);
             }
         }
+        draft.refuseOptionAsPayload();
         draft.requireVersion(words.options());
         PartitionKey key = words.keyOf(draft.streamId(), explicitKey);
         Command.Append append = new Command.Append(key, draft.toEvent());
@@ -59,17 +60,12 @@ public final class AppendCommand implements ServerCommand {
                 : new Request.Append(
                         new Command.AppendMany(key, append.events(), List.of(after)),
                         (_, result, leader, out) ->
-                                AppendReply.OF_EVENTS.write(append, result, leader, out));
+                                AppendReplyFormat.OF_EVENTS.write(append, result, leader, out));
     }
 
-    private static StreamCheck takePredecessor(Words words) {
+    private static StreamCheck takePredecessor(ArgumentCursor words) {
         StreamId stream = words.takeStreamId("stream id after AFTER");
         long version = words.takeNumber("version after AFTER <stream_id>");
         return new StreamCheck(stream, new ExpectedVersion.Exactly(version), /* eventsBefore= */ 0);
-    }
-
-    @Override
-    public int shownElements(Arguments request) {
-        return EventArguments.shownElements(request);
     }
 }

@@ -5,9 +5,9 @@ import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import java.util.List;
@@ -18,12 +18,10 @@ import java.util.List;
  */
 public final class CheckCommand implements ServerCommand {
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
         ExpectedVersion expected = takeExpected(words);
-        PartitionKey explicitKey =
-                words.takeKeyword("PARTITION_KEY") ? words.takePartitionKey() : null;
-        PartitionKey key = words.keyOf(streamId, explicitKey);
+        PartitionKey key = words.takeKeyOf(streamId);
         words.requireEnd();
         if (!client.transaction().isOpen()) {
             throw new RefusedException("ERR ECHECK without MULTI");
@@ -32,7 +30,7 @@ public final class CheckCommand implements ServerCommand {
         return new Request.Append(new AppendMany(key, List.of(), List.of(check)));
     }
 
-    private static ExpectedVersion takeExpected(Words words) {
+    private static ExpectedVersion takeExpected(ArgumentCursor words) {
         if (words.takeNumber()) {
             return ExpectedVersion.at(words.number());
         }

@@ -1,25 +1,21 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.StreamReplies;
+import io.sierra.server.resp.StreamListingReplies;
 import java.io.IOException;
 
 /** {@code ECOUNT [PREFIX <text>] [BY NAME|DAY]}: counts streams and events. */
-public final class CountCommand implements ServerCommand {
-    @Override
-    public String insteadInTransaction() {
-        return "";
-    }
+final class CountCommand implements ServerCommand.NonTransactional {
 
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         String prefix = "";
         EventGrouping by = EventGrouping.NONE;
         while (!words.atEnd()) {
@@ -34,7 +30,7 @@ public final class CountCommand implements ServerCommand {
         return new CountEvents(prefix, by);
     }
 
-    private static EventGrouping takeGrouping(Words words) {
+    private static EventGrouping takeGrouping(ArgumentCursor words) {
         if (words.takeKeyword("NAME")) {
             return EventGrouping.NAME;
         }
@@ -44,10 +40,10 @@ public final class CountCommand implements ServerCommand {
         throw words.unexpected("NAME or DAY after BY");
     }
 
-    record CountEvents(String prefix, EventGrouping by) implements Read.Listing {
+    record CountEvents(String prefix, EventGrouping by) implements ClientReadRequest.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            StreamReplies.counts(StreamLists.count(prefix, by, context), by, out);
+            StreamListingReplies.counts(VisibleStreamLister.count(prefix, by, context), by, out);
         }
     }
 }

@@ -1,196 +1,155 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.cluster.Node;
-import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.commands.Client;
+import io.sierra.protocol.version.ErasureErrors;
+import io.sierra.server.access.Account;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
+import io.sierra.server.commands.events.EventDeletionRequest.Stored;
 import io.sierra.server.connection.Request;
-import io.sierra.server.groups.PositionStreams;
-import io.sierra.storage.backup.internal.IdFile;
-import io.sierra.storage.deadline.internal.PendingDeadline;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.OrderFields;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.PartitionFailedException;
-import io.sierra.storage.read.PartitionLoadingException;
-import io.sierra.storage.read.internal.CheckpointStreamNaming;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.StreamErasure;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code EERASE <stream_id> <start> <end> [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}: permanently
- * erases the contents of a range of events. The range {@code - +} includes the stream's snapshots.
+ * erases the contents of a range of events, and of the stream's snapshots.
  */
-public final class EraseCommand implements ServerCommand {
-    @Override
-    public String insteadInTransaction() {
-        return "";
-    }
+final class EraseCommand implements ServerCommand.NonTransactional {
 
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
         long first = words.takeKeyword("-") ? 0 : words.takeNumber("first version (- or number)");
         long last =
                 words.takeKeyword("+")
                         ? Long.MAX_VALUE
                         : words.takeNumber("last version (+ or number)");
-        StreamOrder order = StreamOrder.take(words, streamId, Erasure.EVENT_NAME);
-        EraseTombstoneFactory factory = new EraseTombstoneFactory(order, first, last);
-        AtomicBoolean erasesDeadline = new AtomicBoolean();
-        return order.request(
+        DeletionOptions options = DeletionOptions.take(words, /* allowsForce= */ false);
+        EventDeletionRequest request =
+                new EventDeletionRequest(
+                        streamId,
+                        words.keyOf(streamId, options.key()),
+                        options.id(),
+                        Tombstone.EVENT_NAME);
+        boolean hasExplicitKey = options.key() != null;
+        Execution execution =
+                new Execution(client.node(), client.access().account(), request, first, last);
+        return request.request(
                 client,
-                (reader, partitionId, watermark, user) -> {
-                    EraseOrder tombstone = factory.make(reader, partitionId, watermark, user);
-                    if (tombstone == null && last == Long.MAX_VALUE) {
-                        tombstone =
-                                factory.forLostEvents(client.node(), partitionId, watermark, user);
-                    }
-                    erasesDeadline.set(
-                            tombstone != null
-                                    && factory.coversDeadline(tombstone, reader, watermark));
-                    return tombstone;
-                },
-                new SnapshotEraser(client.node(), client.access().account(), factory),
-                (stored, out) -> order.write(stored, erasesDeadline.get(), out));
+                hasExplicitKey ? execution::withExplicitKey : execution::withImpliedKeys,
+                (stored, out) -> request.write(stored, execution.erasesDeadline, out));
     }
 
-    record EraseTombstoneFactory(StreamOrder order, long first, long last)
-            implements StreamOrder.Maker {
-        @Override
-        public @Nullable EraseOrder make(
-                EventReader reader, int partitionId, long watermark, String user)
-                throws IOException {
-            StreamId streamId = order.streamId();
-            long positions =
-                    PositionStreams.newestPositions(reader, streamId, order.key(), watermark);
-            if (first >= positions
-                    && last >= first
-                    && first <= reader.streamVersion(streamId, order.key(), watermark)) {
-                throw Words.invalidArgument(
-                        "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
-                                .formatted(first, streamId, PositionStreams.STAYS));
-            }
-            EraseOrder tombstone =
-                    EraseOrder.includingTrimmed(
-                            reader,
-                            partitionId,
-                            streamId,
-                            order.key(),
-                            watermark,
-                            first,
-                            positions == Long.MAX_VALUE ? last : Math.min(last, positions - 1),
-                            order.id(),
-                            user);
-            return tombstone != null
-                    ? tombstone
-                    : forDeadlinesOnly(reader, partitionId, watermark, user);
+    /** One execution of the command, which blocks. */
+    private static final class Execution {
+        private final Node node;
+        private final @Nullable Account account;
+        private final EventDeletionRequest request;
+        private final long first;
+        private final long last;
+
+        /** Reaches the event loop through the completion queue. */
+        private boolean erasesDeadline;
+
+        Execution(
+                Node node,
+                @Nullable Account account,
+                EventDeletionRequest request,
+                long first,
+                long last) {
+            this.node = node;
+            this.account = account;
+            this.request = request;
+            this.first = first;
+            this.last = last;
         }
 
-        /** Returns true if the leader erases a pending deadline along with the tombstone. */
-        boolean coversDeadline(EraseOrder tombstone, EventReader reader, long watermark)
-                throws IOException {
-            StreamId stream = order.streamId();
-            PendingDeadline pending =
-                    Deadline.isAllowedOn(stream)
-                            ? PendingDeadline.find(
-                                    reader, Deadline.recordStreamOf(stream), order.key(), watermark)
-                            : null;
-            return pending != null && pending.streamVersion() <= tombstone.lastVersion();
+        @Nullable Stored withExplicitKey(String user) throws IOException {
+            new ErasureKeyResolver(node, under(request.key())).checkExplicitKey();
+            return erase(request, user);
         }
 
-        /**
-         * Returns a tombstone with an empty range if the stream has deadline records but no events.
-         * The leader erases the records along with it.
-         */
-        @Nullable EraseOrder forDeadlinesOnly(
-                EventReader reader, int partitionId, long watermark, String user)
-                throws IOException {
-            StreamId stream = order.streamId();
-            PartitionKey key = order.key();
-            if (!Deadline.isAllowedOn(stream)
-                    || reader.firstVersion(Deadline.recordStreamOf(stream), key, watermark) < 0) {
-                return null;
-            }
-            long end = Math.max(0, reader.streamVersion(stream, key, watermark)) + 1;
-            if (first >= end || last < end - 1) {
-                return null;
-            }
-            return empty(end, partitionId, watermark, user);
-        }
-
-        /**
-         * Returns a tombstone with an empty range, for events that only a backup may have. A node
-         * cannot rule out such events, because another node may have been restored or repaired.
-         */
-        @Nullable EraseOrder forLostEvents(Node node, int partitionId, long watermark, String user)
-                throws IOException {
-            StreamId stream = order.streamId();
-            EventReader reader = node.reader();
-            if (first > 0
-                    && reader.firstVersion(stream, order.key(), watermark) >= 0
-                    && !mayStartAtALostEvent(node, watermark)) {
-                return null; // consumers would apply the tombstone to the stream's remaining events
-            }
-            boolean hasOtherKey =
-                    reader.streamVersion(stream, order.key(), watermark) < 0
-                            && existsIn(node, partitionId, watermark);
-            EraseOrder tombstone = empty(/* endVersion= */ 1, partitionId, watermark, user);
-            return hasOtherKey
-                            || CheckpointStreamNaming.contains(stream.toString())
-                            || coversDeadline(tombstone, reader, watermark)
-                    ? null
-                    : tombstone;
-        }
-
-        /**
-         * Returns true if this node has accepted a loss, and the range starts at the next version.
-         */
-        private boolean mayStartAtALostEvent(Node node, long watermark) throws IOException {
-            return first
-                            == node.reader().streamVersion(order.streamId(), order.key(), watermark)
-                                    + 1
-                    && IdFile.LOSS.of(Path.of(node.status().directory())).isPresent();
-        }
-
-        private boolean existsIn(Node node, int partitionId, long watermark) throws IOException {
-            long[] watermarks = new long[node.partitioning().partitionCount()];
-            watermarks[partitionId] = watermark;
-            try {
-                return node.reader().hasStream(order.streamId(), watermarks);
-            } catch (PartitionLoadingException | PartitionFailedException e) {
-                if (node.failureOf(partitionId) != null) {
-                    throw e;
+        @Nullable Stored withImpliedKeys(String user) throws IOException {
+            List<PartitionKey> keys =
+                    new ErasureKeyResolver(node, under(request.key())).impliedKeys();
+            PartitionKey replyKey = keys.getLast();
+            // A retry must not erase newer events under the key whose tombstone has no given id.
+            if (keys.size() > 1 && !request.isRetry(node, replyKey)) {
+                Stored stored = erase(requestUnder(keys.getFirst(), /* id= */ null), user);
+                if (stored != null) {
+                    stored.awaitVisibleOnAllNodes(node);
                 }
-                return false; // only other partitions are unavailable
             }
+            return erase(requestUnder(replyKey, request.id()), user);
         }
 
-        private EraseOrder empty(long endVersion, int partitionId, long watermark, String user) {
-            Erasure erasure =
-                    new Erasure(
-                            partitionId,
-                            0,
-                            0,
-                            0,
-                            order.streamId(),
-                            endVersion,
-                            endVersion - 1,
-                            watermark,
-                            watermark - 1);
-            // An import would apply a from_version of 0 to the stream's next event.
-            long from = first == 0 ? -1 : first;
-            long end = last == Long.MAX_VALUE ? watermark : -1;
-            return EraseOrder.of(
-                    erasure,
-                    order.id(),
-                    OrderFields.writeErasure(erasure, order.key(), user, from, end));
+        private @Nullable Stored erase(EventDeletionRequest keyed, String user) throws IOException {
+            EraseTombstoneFactory factory = new EraseTombstoneFactory(keyed, first, last);
+            SnapshotEraser snapshots =
+                    new SnapshotEraser(
+                            node,
+                            user,
+                            account == null ? null : account.limits(),
+                            under(keyed.key()));
+            Stored stored =
+                    keyed.store(
+                            node,
+                            user,
+                            (reader, partitionId, watermark, _) -> {
+                                NewTombstone tombstone =
+                                        tombstoneOf(factory, partitionId, watermark, user);
+                                erasesDeadline =
+                                        tombstone != null
+                                                && factory.coversDeadline(
+                                                        tombstone, reader, watermark);
+                                snapshots.eraseBeforeStream(watermark);
+                                return tombstone;
+                            });
+            if (stored != null) {
+                snapshots.eraseAfterStream(stored);
+            }
+            return stored;
+        }
+
+        /**
+         * Returns the tombstone of the range, or null if it needs none. Rejects a mistyped range.
+         */
+        private @Nullable NewTombstone tombstoneOf(
+                EraseTombstoneFactory factory, int partitionId, long watermark, String user)
+                throws IOException {
+            if (first > last) {
+                throw ArgumentCursor.invalidArgument(ErasureErrors.reversedRange(first, last));
+            }
+            NewTombstone tombstone = factory.make(node.reader(), partitionId, watermark, user);
+            if (tombstone != null) {
+                return tombstone;
+            }
+            if (last == Long.MAX_VALUE) {
+                return factory.forLostEvents(node, partitionId, watermark, user);
+            }
+            if (request.id() != null) {
+                return null; // may repeat an erasure on a restored store that lacks the events
+            }
+            StreamId stream = request.streamId();
+            long version = node.reader().streamVersion(stream, factory.request().key(), watermark);
+            throw ArgumentCursor.invalidArgument(
+                    ErasureErrors.beyondStream(stream.toString(), version));
+        }
+
+        private StreamErasure under(PartitionKey key) {
+            return new StreamErasure(request.streamId(), key, first, last);
+        }
+
+        private EventDeletionRequest requestUnder(PartitionKey key, @Nullable EventId id) {
+            return new EventDeletionRequest(request.streamId(), key, id, Tombstone.EVENT_NAME);
         }
     }
 }

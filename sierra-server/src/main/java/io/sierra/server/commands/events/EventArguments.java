@@ -1,27 +1,30 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.argument.MistypedAppendCheck;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.SubMillisecondTimestamp;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.access.Access;
-import io.sierra.server.commands.WordOptions;
-import io.sierra.server.commands.Words;
-import io.sierra.server.resp.Arguments;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandParserOptions;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the arguments of one event in EAPPEND or EMAPPEND. Options may come in any order. */
 final class EventArguments {
-    static final String EVENT_ID = "EVENT_ID";
+    private static final String EVENT_ID = "EVENT_ID";
     static final String PARTITION_KEY = "PARTITION_KEY";
-    static final String EXPECTED_VERSION = "EXPECTED_VERSION";
+    private static final String EXPECTED_VERSION = "EXPECTED_VERSION";
     static final String TIMESTAMP = "TIMESTAMP";
     static final String PAYLOAD = "PAYLOAD";
     private static final String METADATA = "METADATA";
     private static final List<String> OPTIONS =
             List.of(EXPECTED_VERSION, PAYLOAD, METADATA, EVENT_ID, TIMESTAMP, PARTITION_KEY);
+    private static final byte[] VERBATIM =
+            MistypedAppendCheck.VERBATIM.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] NONE = {};
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
     private static final ExpectedVersion EXISTS = new ExpectedVersion.Exists();
@@ -41,13 +44,30 @@ final class EventArguments {
         this.name = name;
     }
 
-    static EventArguments take(Words words, String expectedStreamId) {
+    static EventArguments take(ArgumentCursor words, String expectedStreamId) {
         StreamId streamId = words.takeStreamId(expectedStreamId);
-        return new EventArguments(streamId, words.takeEventName());
+        byte[] name = words.takeEventName();
+        if (isVerbatim(words.peek(0))) {
+            words.skip();
+        } else {
+            refuse(MistypedAppendCheck.problemWithEvent(streamId.utf8(), name, words.peek(0)));
+        }
+        return new EventArguments(streamId, name);
+    }
+
+    /** Only upper case counts, because a positional payload or a stream id can be in this place. */
+    static boolean isVerbatim(byte @Nullable [] word) {
+        return Arrays.equals(word, VERBATIM);
+    }
+
+    private static void refuse(@Nullable String problem) {
+        if (problem != null) {
+            throw ArgumentCursor.invalidArgument(problem);
+        }
     }
 
     /** Consumes only a stream id, for a command that has no event name. */
-    static EventArguments takeUnnamed(Words words) {
+    static EventArguments takeUnnamed(ArgumentCursor words) {
         return new EventArguments(words.takeStreamId("stream id"), NONE);
     }
 
@@ -56,22 +76,34 @@ final class EventArguments {
     }
 
     /** Consumes a positional payload, as in {@code EAPPEND s E '{"a":1}'}; false if absent. */
-    boolean takePositionalPayload(Words words) {
+    boolean takePositionalPayload(ArgumentCursor words) {
         for (int i = 0; i < OPTIONS.size(); i++) {
             if (words.isKeyword(OPTIONS.get(i))) {
                 return false;
             }
         }
+        if (!words.isText()) {
+            return false;
+        }
         payloadPosition = words.position();
         payload = words.takeData();
-        return payload != null;
+        return true;
+    }
+
+    /**
+     * Throws if the positional payload is an option. Other errors explain more, so call it last.
+     */
+    void refuseOptionAsPayload() {
+        if (payloadPosition >= 0 && payload != null) {
+            refuse(MistypedAppendCheck.problemWithPositionalPayload(payload));
+        }
     }
 
     /**
      * Throws if an unexpected argument is a misspelled option, or the value of a misspelled option
      * that was taken for the positional payload.
      */
-    void refuseMisspelledOption(Words words) {
+    void refuseMisspelledOption(ArgumentCursor words) {
         int unexpected = words.position();
         words.refuseMisspelledOption();
         if (unexpected == payloadPosition + 1) {
@@ -82,26 +114,26 @@ final class EventArguments {
     }
 
     /** Consumes one option and its value. Returns false if the next argument is not an option. */
-    boolean takeOption(Words words) {
+    boolean takeOption(ArgumentCursor words) {
         if (words.takeKeyword(EXPECTED_VERSION)) {
             ExpectedVersion expected = takeExpectedVersion(words);
-            Words.requireFirst(expectedVersion == null, "expected version");
+            ArgumentCursor.requireFirst(expectedVersion == null, "expected version");
             expectedVersion = expected;
         } else if (words.takeKeyword(PAYLOAD)) {
             byte[] data = takeData(words, PAYLOAD);
-            Words.requireFirst(payload == null, "payload");
+            ArgumentCursor.requireFirst(payload == null, "payload");
             payload = data;
         } else if (words.takeKeyword(METADATA)) {
             byte[] data = takeData(words, METADATA);
-            Words.requireFirst(metadata == null, "metadata");
+            ArgumentCursor.requireFirst(metadata == null, "metadata");
             metadata = data;
         } else if (words.takeKeyword(EVENT_ID)) {
             EventId given = EventId.of(words.takeUuidAfter(EVENT_ID));
-            Words.requireFirst(id == null, "event id");
+            ArgumentCursor.requireFirst(id == null, "event id");
             id = given;
         } else if (words.takeKeyword(TIMESTAMP)) {
-            long millis = words.takeEventTime(TIMESTAMP);
-            Words.requireFirst(timestampMillis == NewEvent.NOW, "timestamp");
+            long millis = takeTimestamp(words);
+            ArgumentCursor.requireFirst(timestampMillis == NewEvent.NOW, "timestamp");
             timestampMillis = millis;
         } else {
             return false;
@@ -110,29 +142,27 @@ final class EventArguments {
     }
 
     /** Consumes the value of EAPPEND's option FRACTION. */
-    void takeFraction(Words words) {
+    void takeFraction(ArgumentCursor words) {
         long fraction = words.takeNumber("number after FRACTION");
-        Words.requireFirst(!FractionalTime.is(timestampMillis), "fraction");
-        if (timestampMillis == NewEvent.NOW || timestampMillis >= FractionalTime.END_MILLIS) {
-            throw Words.invalidArgument("FRACTION must follow a TIMESTAMP before the year 2262");
+        ArgumentCursor.requireFirst(!SubMillisecondTimestamp.is(timestampMillis), "fraction");
+        if (timestampMillis == NewEvent.NOW
+                || timestampMillis >= SubMillisecondTimestamp.END_MILLIS) {
+            throw ArgumentCursor.invalidArgument(
+                    "FRACTION must follow a TIMESTAMP before the year 2262");
         }
-        if (fraction < 0 || fraction >= FractionalTime.FRACTIONS) {
-            throw Words.invalidArgument("FRACTION must be 0 to " + (FractionalTime.FRACTIONS - 1));
+        if (fraction < 0 || fraction >= SubMillisecondTimestamp.FRACTIONS) {
+            throw ArgumentCursor.invalidArgument(
+                    "FRACTION must be 0 to " + (SubMillisecondTimestamp.FRACTIONS - 1));
         }
-        timestampMillis = FractionalTime.of(timestampMillis, (int) fraction);
+        timestampMillis = SubMillisecondTimestamp.of(timestampMillis, (int) fraction);
     }
 
-    /** Consumes and discards a value of the option, to test whether the option was misspelt. */
-    static void takeValueOf(String option, Words words) {
-        switch (option) {
-            case EXPECTED_VERSION -> takeExpectedVersion(words);
-            case TIMESTAMP -> words.takeEventTime(option);
-            case PARTITION_KEY -> words.takeOptionalKey();
-            default -> words.takeUuidAfter(option);
-        }
+    private static long takeTimestamp(ArgumentCursor words) {
+        words.refuseSeconds(TIMESTAMP);
+        return words.takeEventTime(TIMESTAMP);
     }
 
-    private static byte[] takeData(Words words, String option) {
+    private static byte[] takeData(ArgumentCursor words, String option) {
         byte[] data = words.takeData();
         if (data == null) {
             throw words.unexpected("data after " + option);
@@ -140,7 +170,7 @@ final class EventArguments {
         return data;
     }
 
-    private static ExpectedVersion takeExpectedVersion(Words words) {
+    private static ExpectedVersion takeExpectedVersion(ArgumentCursor words) {
         if (words.takeNumber()) {
             return new ExpectedVersion.Exactly(words.number());
         }
@@ -157,12 +187,12 @@ final class EventArguments {
     }
 
     /** Rejects an expected version of {@code any} or {@code exists} in strict versioning mode. */
-    void requireVersion(WordOptions options) {
+    void requireVersion(CommandParserOptions options) {
         ExpectedVersion expected = expectedVersion();
         if (options.strictVersioning()
                 && (expected instanceof ExpectedVersion.Any
                         || expected instanceof ExpectedVersion.Exists)) {
-            throw Words.invalidArgument(
+            throw ArgumentCursor.invalidArgument(
                     "strict versioning mode rejects EXPECTED_VERSION " + expected);
         }
     }
@@ -180,14 +210,5 @@ final class EventArguments {
 
     private ExpectedVersion expectedVersion() {
         return expectedVersion == null ? ANY : expectedVersion;
-    }
-
-    /** Returns how many elements the slow log may show: events of $users can contain passwords. */
-    static int shownElements(Arguments request) {
-        int count = 1;
-        while (count < request.count() && !Access.isStreamOfUsers(request.bytes(count - 1))) {
-            count++;
-        }
-        return count;
     }
 }

@@ -2,35 +2,36 @@ package io.sierra.server.commands.events;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.EventId;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventFormatOptionParser;
+import io.sierra.server.commands.EventJsonEncoder;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.commands.internal.EventJsonEncoder;
-import io.sierra.server.commands.internal.FieldsArgument;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.internal.EventFields;
+import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.EventVisitor;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** {@code EGET <event_id> [FORMAT JSON]}: returns the event with this id. */
-public final class GetCommand implements ServerCommand {
+final class GetCommand implements ServerCommand {
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         EventId id = EventId.of(words.takeUuid("event id"));
         boolean isJson =
                 words.takeKeyword("FORMAT")
-                        && FieldsArgument.takeFormat(words, EventFields.MAP).isJson();
+                        && EventFormatOptionParser.takeFormat(words, EventReplyFormat.MAP).isJson();
         words.requireEnd();
         return new GetEvent(id, isJson);
     }
 
-    record GetEvent(EventId eventId, boolean isJson) implements Read {
+    record GetEvent(EventId eventId, boolean isJson) implements ClientReadRequest {
         @Override
         public boolean isCacheable() {
             return true;
@@ -42,26 +43,34 @@ public final class GetCommand implements ServerCommand {
         }
 
         @Override
-        public void announce(int partitionId, ReadAhead ahead) {
+        public void announce(int partitionId, BatchReadPrefetcher ahead) {
             ahead.get(eventId);
+        }
+
+        /** A client's event id need not name its partition, so an outage there must not matter. */
+        @Override
+        public int[] partitionsToAwait(Node node) {
+            int named = node.partitioning().partitionNamedBy(eventId);
+            return node.knowsLeaderOf(named) ? new int[] {named} : new int[0];
         }
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            boolean isFound =
-                    context.reader()
-                            .get(
-                                    eventId,
-                                    context.hint(),
-                                    event -> {
-                                        if (isJson) {
-                                            out.bulk(EventJsonEncoder.ofThread().event(event, out));
-                                        } else {
-                                            EventReplies.event(event, out);
-                                        }
-                                        return false;
-                                    });
-            if (!isFound) {
+            int[] foundIn = new int[1];
+            EventVisitor writer =
+                    event -> {
+                        foundIn[0] = event.partitionId();
+                        if (isJson) {
+                            out.bulk(EventJsonEncoder.ofThread().event(event, out));
+                        } else {
+                            EventReplies.event(event, out);
+                        }
+                        return false;
+                    };
+            if (context.reader().get(eventId, context.hint(), writer)) {
+                context.requireCurrent(foundIn[0]);
+            } else {
+                context.requireAllCurrent();
                 out.nullValue();
             }
         }

@@ -2,43 +2,44 @@ package io.sierra.server.commands.events;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command.PartitionSelector;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.storage.read.ElsewhereException;
+import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.LongRead;
-import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.PausingVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.WouldBlockException;
 import java.io.IOException;
 
 /**
- * {@code EPSCAN <partition_id|partition_key> <start|-> <end|+> [COUNT <n>]}, or backwards as {@link
- * ScanCommand}.
+ * {@code EPSCAN <partition_id|partition_key> <start|-> <end|+> [COUNT <n>]}: reads one page of a
+ * partition's events, forwards or, like {@link ScanCommand}, backwards.
  */
-public final class PartitionScanCommand implements ServerCommand {
+final class PartitionScanCommand implements ServerCommand {
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         PartitionSelector partition = words.takePartition();
         ScanArguments scan = new ScanArguments(words, "sequence", /* ofStream= */ false);
         return new ScanPartition(partition, scan.scan());
     }
 
-    record ScanPartition(PartitionSelector partition, ScanRequest scan) implements Read {
+    record ScanPartition(PartitionSelector partition, ScanRequest scan)
+            implements ClientReadRequest {
         @Override
         public int partitionIn(Node node) {
             return partition.idIn(node.partitioning());
         }
 
         @Override
-        public void announce(int partitionId, ReadAhead ahead) {
+        public void announce(int partitionId, BatchReadPrefetcher ahead) {
             ahead.scanPartition(partitionId, scan.start());
         }
 
@@ -48,33 +49,35 @@ public final class PartitionScanCommand implements ServerCommand {
         }
 
         /** A reply without {@code next} needs an event, after which the client continues. */
-        private long fill(PageWriter page, ReadContext context) throws IOException {
+        private long fill(ReplyPageWriter page, ReadContext context) throws IOException {
             long next = readSlice(scan.range(), page, context);
             while (next != ScanRange.NO_MORE
                     && page.count() == 0
                     && scan.count() > 0
                     && !scan.includesNext()) {
-                if (!LongRead.hasOwnThread()) {
-                    throw new ElsewhereException();
+                if (!ReadCancellation.hasOwnThread()) {
+                    throw new WouldBlockException();
                 }
-                LongRead.beginNextSlice();
+                ReadCancellation.beginNextSlice();
                 next = readSlice(scan.range().from(next), page, context);
             }
             return next;
         }
 
-        private long readSlice(ScanRange range, PageWriter page, ReadContext context)
+        private long readSlice(ScanRange range, ReplyPageWriter page, ReadContext context)
                 throws IOException {
             boolean hasPrefixes = !scan.prefixes().isEmpty();
             EventVisitor visitor =
-                    hasPrefixes ? new PrefixScan(scan.prefixes(), scan.count(), page) : page;
+                    hasPrefixes
+                            ? new StreamPrefixScanFilter(scan.prefixes(), scan.count(), page)
+                            : page;
             return context.reader()
                     .scanPartition(
                             context.partitionId(),
                             range,
                             hasPrefixes ? ScanRange.MAX_LOOKED_AT : scan.count(),
                             context.watermark(),
-                            new PausingVisitor(visitor, new SkipBudget()));
+                            new SkipLimitedEventVisitor(visitor, new ScanSkipBudget()));
         }
     }
 }

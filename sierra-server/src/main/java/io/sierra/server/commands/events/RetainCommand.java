@@ -2,70 +2,64 @@ package io.sierra.server.commands.events;
 
 import io.sierra.cluster.Node;
 import io.sierra.server.access.User;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.info.internal.ClockWarning;
+import io.sierra.server.info.ClockJumpWarning;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.ReadFailures;
-import io.sierra.server.retention.Retention;
+import io.sierra.server.resp.ReadExceptionMapper;
+import io.sierra.server.retention.PolicyPreview;
+import io.sierra.server.retention.PolicyVisibility;
 import io.sierra.server.retention.RetentionException;
-import io.sierra.server.retention.Rule;
-import io.sierra.server.retention.RuleReport;
-import io.sierra.server.retention.internal.PolicyPreview;
-import io.sierra.server.retention.internal.PolicyVisibility;
+import io.sierra.server.retention.RetentionManager;
+import io.sierra.server.retention.RetentionPolicy;
+import io.sierra.server.retention.RetentionPolicyReport;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * {@code ERETAIN [<stream_id|prefix*> [ALL] DAYS <n> | EVENTS <n> | FOREVER | ASKED | REMOVE
  * [DRYRUN]]}: sets, removes, previews or lists retention policies. {@code ERETAIN CLOCK <time>
  * [CORRECTED]} confirms the time of this node.
  */
-public final class RetainCommand implements ServerCommand {
+final class RetainCommand implements ServerCommand.NonTransactional {
     private static final String KINDS = "DAYS, EVENTS, FOREVER, ASKED or REMOVE";
 
     /** Runs off the event loop and returns the continuation that writes the reply. */
     private interface BlockingOperation {
-        Runnable run(Retention retention) throws IOException, RetentionException;
+        Runnable run(RetentionManager retention) throws IOException, RetentionException;
     }
 
     @Override
-    public String insteadInTransaction() {
-        return "";
-    }
-
-    @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         BlockingOperation work;
         try {
             work = words.atEnd() ? list(client) : change(words, client);
         } catch (IllegalArgumentException e) {
-            throw Words.invalidArgument(String.valueOf(e.getMessage()));
+            throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
         }
-        return new Request.Follow(List.of(), IntStream::empty, () -> begin(work, client));
+        return new Request.Follow(List.of(), () -> begin(work, client));
     }
 
-    private static BlockingOperation change(Words words, Client client) {
+    private static BlockingOperation change(ArgumentCursor words, CommandDispatcher client) {
         String pattern = words.takeText("pattern");
         if (pattern.equalsIgnoreCase("CLOCK") && !isAtPolicy(words)) {
             return confirmTime(words, client);
         }
-        Rule.requireValid(pattern);
+        RetentionPolicy.requireValid(pattern);
         User limits = client.access().limits();
         RetentionPolicyAuthorizer.requireAppend(limits, pattern);
         boolean isForAll = words.takeKeyword("ALL");
-        Rule rule = words.takeKeyword("REMOVE") ? null : takePolicy(pattern, words);
+        RetentionPolicy rule = words.takeKeyword("REMOVE") ? null : takePolicy(pattern, words);
         boolean isDryRun = words.takeKeyword("DRYRUN");
         isForAll = isForAll || words.takeKeyword("ALL");
         isDryRun = isDryRun || words.takeKeyword("DRYRUN");
         words.requireEnd();
         // REMOVE can delete, too: it exposes the streams to a shorter pattern.
-        if (rule == null || rule.keep() != Rule.Keep.FOREVER) {
+        if (rule == null || rule.keep() != RetentionPolicy.Keep.FOREVER) {
             RetentionPolicyAuthorizer.requireTrim(limits, pattern);
         }
         PolicyVisibility visibility = new PolicyVisibility(limits);
@@ -78,9 +72,9 @@ public final class RetainCommand implements ServerCommand {
                 return () -> RetentionPolicyReplies.writePreview(preview, client.reply());
             };
         }
-        if (rule != null && pattern.equals(Rule.EVERYTHING) && !isForAll) {
+        if (rule != null && pattern.equals(RetentionPolicy.EVERYTHING) && !isForAll) {
             return retention -> {
-                throw Words.invalidArgument(
+                throw ArgumentCursor.invalidArgument(
                         "pattern * matches all streams, and %s: to confirm, add ALL after the pattern"
                                 .formatted(retention.lossBy(rule, visibility)));
             };
@@ -97,28 +91,29 @@ public final class RetainCommand implements ServerCommand {
     }
 
     /** Returns true if a policy follows, in which case CLOCK is the name of a stream. */
-    private static boolean isAtPolicy(Words words) {
+    private static boolean isAtPolicy(ArgumentCursor words) {
         return words.isKeyword("ALL")
                 || words.isKeyword("REMOVE")
-                || Arrays.stream(Rule.Keep.values()).anyMatch(keep -> words.isKeyword(keep.name()));
+                || Arrays.stream(RetentionPolicy.Keep.values())
+                        .anyMatch(keep -> words.isKeyword(keep.name()));
     }
 
-    private static BlockingOperation confirmTime(Words words, Client client) {
+    private static BlockingOperation confirmTime(ArgumentCursor words, CommandDispatcher client) {
         long millis = words.takeTime("CLOCK");
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
         // Confirming the time resumes the DAYS policies of all streams.
-        RetentionPolicyAuthorizer.requireTrim(client.access().limits(), Rule.EVERYTHING);
+        RetentionPolicyAuthorizer.requireTrim(client.access().limits(), RetentionPolicy.EVERYTHING);
         return retention -> {
             retention.confirmTime(millis, wasWrong);
             return client::replyOk;
         };
     }
 
-    private static Rule takePolicy(String pattern, Words words) {
-        for (Rule.Keep keep : Rule.Keep.values()) {
+    private static RetentionPolicy takePolicy(String pattern, ArgumentCursor words) {
+        for (RetentionPolicy.Keep keep : RetentionPolicy.Keep.values()) {
             if (words.takeKeyword(keep.name())) {
-                return new Rule(
+                return new RetentionPolicy(
                         pattern,
                         keep,
                         keep.hasCount() ? words.takeNumber("number after " + keep) : 0);
@@ -127,14 +122,14 @@ public final class RetainCommand implements ServerCommand {
         throw words.unexpected(KINDS);
     }
 
-    private static void begin(BlockingOperation work, Client client) {
-        Retention retention = client.commands().retention();
+    private static void begin(BlockingOperation work, CommandDispatcher client) {
+        RetentionManager retention = client.commands().retention();
         client.async()
                 .beginBlocking(() -> {
                     try {
                         return work.run(retention);
                     } catch (IOException e) {
-                        return rejection(ErrorReplies.of(ReadFailures.of(e)));
+                        return rejection(ErrorReplies.of(ReadExceptionMapper.of(e)));
                     } catch (RetentionException e) {
                         return rejection(e.reply());
                     } catch (RefusedException e) {
@@ -149,14 +144,16 @@ public final class RetainCommand implements ServerCommand {
         };
     }
 
-    private static BlockingOperation list(Client client) {
+    private static BlockingOperation list(CommandDispatcher client) {
         PolicyVisibility visibility = new PolicyVisibility(client.access().limits());
         Node node = client.node();
         return retention -> {
-            List<RuleReport> reports = retention.list(visibility);
+            List<RetentionPolicyReport> reports = retention.list(visibility);
             boolean hasDays =
-                    reports.stream().anyMatch(report -> report.rule().keep() == Rule.Keep.DAYS);
-            String warning = hasDays ? ClockWarning.ofAll(node.clockJumps(), node.index()) : null;
+                    reports.stream()
+                            .anyMatch(report -> report.rule().keep() == RetentionPolicy.Keep.DAYS);
+            String warning =
+                    hasDays ? ClockJumpWarning.ofAll(node.clockJumps(), node.index()) : null;
             return () ->
                     RetentionPolicyReplies.writeList(reports, visibility, warning, client.reply());
         };

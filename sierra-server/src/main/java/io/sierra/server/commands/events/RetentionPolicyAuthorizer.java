@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.storage.internal.SnapshotStreamNaming;
+import io.sierra.storage.erase.SnapshotStreamNaming;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The permissions for {@code ERETAIN}: a policy must not delete what its author may not trim. The
- * checks never look at the store, so a rejection reveals nothing about it. A null user has no
- * restrictions.
+ * Checks that a user may change a retention policy with {@code ERETAIN}: a policy must not delete
+ * what its author may not trim. The checks never look at the store, so a rejection reveals nothing
+ * about it. A null user has no restrictions.
  */
 final class RetentionPolicyAuthorizer {
     private static final String TRIM_COMMAND = "etrim";
@@ -31,7 +31,7 @@ final class RetentionPolicyAuthorizer {
         if (!isAllowed) {
             throw new RefusedException(
                     "%1$s: ERETAIN needs permission to append to every stream that matches %2$s (ACL rule ~%2$s)"
-                            .formatted(StreamOrder.NO_RIGHT, pattern));
+                            .formatted(EventDeletionRequest.NO_RIGHT, pattern));
         }
     }
 
@@ -52,7 +52,7 @@ final class RetentionPolicyAuthorizer {
         if (snapshots != null && !user.mayAppendTo(snapshots)) {
             throw new RefusedException(
                     "%s: the policy also applies to the snapshots in %s"
-                            .formatted(StreamOrder.NO_RIGHT, snapshots));
+                            .formatted(EventDeletionRequest.NO_RIGHT, snapshots));
         }
     }
 }

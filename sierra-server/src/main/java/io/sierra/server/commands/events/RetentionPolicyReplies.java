@@ -3,10 +3,10 @@ package io.sierra.server.commands.events;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.retention.Rule;
-import io.sierra.server.retention.RuleReport;
-import io.sierra.server.retention.internal.PolicyPreview;
-import io.sierra.server.retention.internal.PolicyVisibility;
+import io.sierra.server.retention.PolicyPreview;
+import io.sierra.server.retention.PolicyVisibility;
+import io.sierra.server.retention.RetentionPolicy;
+import io.sierra.server.retention.RetentionPolicyReport;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,13 +19,13 @@ final class RetentionPolicyReplies {
 
     /** Writes the policies. {@code clockWarning} is null unless a node awaits ERETAIN CLOCK. */
     static void writeList(
-            List<RuleReport> reports,
+            List<RetentionPolicyReport> reports,
             PolicyVisibility visibility,
             @Nullable String clockWarning,
             RespWriter out) {
         out.arrayHeader(reports.size());
-        for (RuleReport report : reports) {
-            Rule policy = report.rule();
+        for (RetentionPolicyReport report : reports) {
+            RetentionPolicy policy = report.rule();
             out.mapHeader(POLICY_FIELDS);
             out.bulk("pattern");
             out.bulk(policy.pattern().getBytes(UTF_8));
@@ -38,7 +38,7 @@ final class RetentionPolicyReplies {
             out.bulk("oldest");
             report.oldestMillis().ifPresentOrElse(out::integer, out::nullValue);
             out.bulk("warning");
-            if (clockWarning != null && policy.keep() == Rule.Keep.DAYS) {
+            if (clockWarning != null && policy.keep() == RetentionPolicy.Keep.DAYS) {
                 out.bulk(clockWarning);
             } else {
                 out.nullValue();

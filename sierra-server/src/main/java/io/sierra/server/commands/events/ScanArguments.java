@@ -1,12 +1,12 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.StreamPrefixes;
-import io.sierra.server.commands.Words;
-import io.sierra.server.commands.internal.FieldsArgument;
-import io.sierra.server.commands.internal.FilterArguments;
-import io.sierra.server.resp.internal.EventFields;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.EventFilterOptionParser;
+import io.sierra.server.commands.EventFormatOptionParser;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.storage.read.ScanRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +23,9 @@ final class ScanArguments {
 
     private static final long NEWEST = -3;
 
-    private final Words words;
+    private final ArgumentCursor words;
     private final boolean ofStream;
-    private final FilterArguments filter;
+    private final EventFilterOptionParser filter;
     private final long start;
     private final long end;
     private boolean isBackwards;
@@ -37,7 +37,7 @@ final class ScanArguments {
     private @Nullable PartitionKey partitionKey;
     private long count = NOT_GIVEN;
     private int previewBytes = ScanRequest.WHOLE;
-    private EventFields fields = EventFields.MAP;
+    private EventReplyFormat fields = EventReplyFormat.MAP;
 
     /**
      * Parses the two required bounds and the options. A start of {@code +} or an end of {@code -}
@@ -46,24 +46,24 @@ final class ScanArguments {
      *
      * @param positionName "version" or "sequence", for error messages
      */
-    ScanArguments(Words words, String positionName, boolean ofStream) {
+    ScanArguments(ArgumentCursor words, String positionName, boolean ofStream) {
         this.words = words;
         this.ofStream = ofStream;
-        filter = new FilterArguments(words, StreamPrefixes.MAX_COUNT);
+        filter = new EventFilterOptionParser(words, StreamPrefixes.MAX_COUNT);
         start = takeBound();
         end = takeBound();
         if (start == NEWEST && end == NEWEST) {
-            throw Words.invalidArgument("start " + positionName + " cannot be '+'");
+            throw ArgumentCursor.invalidArgument("start " + positionName + " cannot be '+'");
         }
         if (start == OLDEST && end == OLDEST) {
-            throw Words.invalidArgument("end " + positionName + " cannot be '-'");
+            throw ArgumentCursor.invalidArgument("end " + positionName + " cannot be '-'");
         }
         isBackwards = start == NEWEST || end == OLDEST;
         while (!words.atEnd()) {
             takeOption();
         }
-        if (previewBytes != ScanRequest.WHOLE && !fields.equals(EventFields.MAP)) {
-            throw Words.invalidArgument(
+        if (previewBytes != ScanRequest.WHOLE && !fields.equals(EventReplyFormat.MAP)) {
+            throw ArgumentCursor.invalidArgument(
                     (fields.isJson() ? "FORMAT JSON" : "FIELDS")
                             + " cannot be combined with PREVIEW");
         }
@@ -113,37 +113,37 @@ final class ScanArguments {
     private void takeOption() {
         if (words.takeKeyword("COUNT")) {
             long taken = words.takeNumber("number after COUNT");
-            Words.requireFirst(count == NOT_GIVEN, "count");
+            ArgumentCursor.requireFirst(count == NOT_GIVEN, "count");
             count = taken;
         } else if (words.takeKeyword("FIELDS")) {
-            fields = FieldsArgument.take(words, fields);
+            fields = EventFormatOptionParser.take(words, fields);
         } else if (words.takeKeyword("FORMAT")) {
-            fields = FieldsArgument.takeFormat(words, fields);
+            fields = EventFormatOptionParser.takeFormat(words, fields);
         } else if (ofStream && words.takeKeyword("PARTITION_KEY")) {
             PartitionKey taken = words.takeOptionalKey();
-            Words.requireFirst(partitionKey == null, "partition key");
+            ArgumentCursor.requireFirst(partitionKey == null, "partition key");
             partitionKey = taken;
         } else if (ofStream && words.takeKeyword("CONSISTENT")) {
-            Words.requireFirst(!isConsistent, "CONSISTENT");
+            ArgumentCursor.requireFirst(!isConsistent, "CONSISTENT");
             isConsistent = true;
         } else if (words.takeKeyword("REV")) {
             if (start == OLDEST || end == NEWEST) {
-                throw Words.invalidArgument(
+                throw ArgumentCursor.invalidArgument(
                         "with REV, the range must go from newest to oldest, such as + - REV or 100"
                                 + " 50 REV");
             }
             isBackwards = true;
         } else if (words.takeKeyword("FROMTIME")) {
-            Words.requireFirst(fromMillis == NOT_GIVEN, "FROMTIME");
+            ArgumentCursor.requireFirst(fromMillis == NOT_GIVEN, "FROMTIME");
             fromMillis = words.takeTime("FROMTIME");
         } else if (words.takeKeyword("TOTIME")) {
-            Words.requireFirst(toMillis == NOT_GIVEN, "TOTIME");
+            ArgumentCursor.requireFirst(toMillis == NOT_GIVEN, "TOTIME");
             toMillis = words.takeTime("TOTIME");
         } else if (words.takeKeyword("NAMES")) {
-            Words.requireFirst(names.isEmpty(), "names");
+            ArgumentCursor.requireFirst(names.isEmpty(), "names");
             names = words.takeEventNames("NAMES");
         } else if (words.takeKeyword("CONTAINS")) {
-            Words.requireFirst(text.isEmpty(), "CONTAINS");
+            ArgumentCursor.requireFirst(text.isEmpty(), "CONTAINS");
             text = words.takeSearchedText();
         } else if (words.takeKeyword("PREVIEW")) {
             String expected = "number of bytes after PREVIEW";
@@ -151,7 +151,7 @@ final class ScanArguments {
             if (taken > Integer.MAX_VALUE) {
                 throw words.unexpected(expected);
             }
-            Words.requireFirst(previewBytes == ScanRequest.WHOLE, "preview");
+            ArgumentCursor.requireFirst(previewBytes == ScanRequest.WHOLE, "preview");
             previewBytes = (int) taken;
         } else if (ofStream || !filter.takeStreamPrefix()) {
             String ownOptions = ofStream ? "PARTITION_KEY, CONSISTENT, " : "STREAMPREFIX, ";

@@ -3,31 +3,31 @@ package io.sierra.server.commands.events;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.HiddenStreams;
-import io.sierra.server.access.User;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
+import io.sierra.server.connection.ReadConsistency;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.ReadAhead;
-import io.sierra.storage.read.internal.ReadCache;
+import io.sierra.storage.read.ReadCache;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ESCAN <stream_id> <start|-> <end|+> [PARTITION_KEY <uuid>] [COUNT <n>]}, or backwards
- * {@code ESCAN <stream_id> <start|+> <end|-> [REV] …}. {@link ScanArguments} parses the other
- * options.
+ * Reads one page of a stream's events: {@code ESCAN <stream_id> <start|-> <end|+> [PARTITION_KEY
+ * <uuid>] [COUNT <n>]}, or backwards {@code ESCAN <stream_id> <start|+> <end|-> [REV] …}. {@link
+ * ScanArguments} parses the other options.
  */
-public final class ScanCommand implements ServerCommand {
+final class ScanCommand implements ServerCommand {
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
         ScanArguments scan = new ScanArguments(words, "version", /* ofStream= */ true);
         return new ScanStream(
@@ -39,20 +39,20 @@ public final class ScanCommand implements ServerCommand {
 
     record ScanStream(
             StreamId streamId, PartitionKey partitionKey, ScanRequest scan, boolean isConsistent)
-            implements Read {
+            implements ClientReadRequest {
         @Override
         public int partitionIn(Node node) {
             return node.partitioning().partitionOf(partitionKey);
         }
 
         @Override
-        public Read seenBy(User user, HiddenStreams hidden) {
-            return new ScanStream(hidden.seenBy(user, streamId), partitionKey, scan, isConsistent);
+        public List<StreamId> streams() {
+            return List.of(streamId);
         }
 
         @Override
-        public boolean isAboutLatest() {
-            return isConsistent;
+        public ReadConsistency consistency() {
+            return isConsistent ? ReadConsistency.CURRENT : ReadConsistency.OF_CONNECTION;
         }
 
         @Override
@@ -66,7 +66,7 @@ public final class ScanCommand implements ServerCommand {
         }
 
         @Override
-        public void announce(int partitionId, ReadAhead ahead) {
+        public void announce(int partitionId, BatchReadPrefetcher ahead) {
             ahead.scanStream(streamId, partitionKey, scan.start());
         }
 
@@ -103,7 +103,7 @@ public final class ScanCommand implements ServerCommand {
         }
 
         @Override
-        public long read(PageWriter page) throws IOException {
+        public long read(ReplyPageWriter page) throws IOException {
             return request.visit(
                     context,
                     event -> {
@@ -113,10 +113,11 @@ public final class ScanCommand implements ServerCommand {
         }
 
         @Override
-        public ScanTrailer trailer() throws IOException {
+        public ScanReplyTrailer trailer() throws IOException {
             PartitionKey key = request.partitionKey();
-            return new ScanTrailer(
-                    StreamVersions.read(context, request.streamId(), key, hasSeenVersionZero), key);
+            return new ScanReplyTrailer(
+                    StreamVersionBounds.read(context, request.streamId(), key, hasSeenVersionZero),
+                    key);
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.sierra.server.commands.events;
 
 import io.netty.buffer.ByteBufUtil;
-import io.sierra.server.commands.Words;
+import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EventReplies;
-import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.EventReplyFormat;
+import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
  * @param prefixes the alternative stream prefixes of an EPSCAN; empty for all streams
  */
 record ScanRequest(
-        ScanRange range, long count, int previewBytes, EventFields fields, List<byte[]> prefixes) {
+        ScanRange range,
+        long count,
+        int previewBytes,
+        EventReplyFormat fields,
+        List<byte[]> prefixes) {
     /** The value of {@link #previewBytes} that disables truncation. */
     static final int WHOLE = -1;
 
@@ -34,16 +38,16 @@ record ScanRequest(
     ScanRequest {
         if (count == 0 && !(range.selection().isEverything() && prefixes.isEmpty())) {
             // An empty page would return its own start as the next position, so clients would loop.
-            throw Words.invalidArgument("number 0 must not be less than 1");
+            throw ArgumentCursor.invalidArgument("number 0 must not be less than 1");
         }
     }
 
     /** Reads events into a page and returns the next position, or {@link ScanRange#NO_MORE}. */
     interface PageReader {
-        long read(PageWriter page) throws IOException;
+        long read(ReplyPageWriter page) throws IOException;
 
         /** Returns the fields that follow the events, or null. Called after {@link #read}. */
-        default @Nullable ScanTrailer trailer() throws IOException {
+        default @Nullable ScanReplyTrailer trailer() throws IOException {
             return null;
         }
     }
@@ -59,10 +63,10 @@ record ScanRequest(
             RespWriter out,
             PageReader pageReader)
             throws IOException {
-        Frames events = context.newPageFrames();
+        RespBuffer events = context.newPageFrames();
         try {
-            PageWriter page =
-                    new PageWriter(
+            ReplyPageWriter page =
+                    new ReplyPageWriter(
                             events,
                             out.version(),
                             context.pageBytes(),
@@ -75,7 +79,7 @@ record ScanRequest(
             }
             long rest = pageReader.read(page);
             long next = page.firstOmitted() == ScanRange.NO_MORE ? rest : page.firstOmitted();
-            ScanTrailer trailer = pageReader.trailer();
+            ScanReplyTrailer trailer = pageReader.trailer();
             if (fields.isJson()) {
                 writeJson(events, next, trailer, out);
             } else {
@@ -91,7 +95,7 @@ record ScanRequest(
     }
 
     private void writeJson(
-            Frames events, long next, @Nullable ScanTrailer trailer, RespWriter out) {
+            RespBuffer events, long next, @Nullable ScanReplyTrailer trailer, RespWriter out) {
         boolean more = next != ScanRange.NO_MORE;
         String end = includesNext() ? ",\"next\":" + (more ? next : "null") : "";
         if (trailer != null) {
@@ -103,15 +107,17 @@ record ScanRequest(
     }
 
     private void writeMap(
-            Frames events,
+            RespBuffer events,
             int eventCount,
             long next,
-            @Nullable ScanTrailer trailer,
+            @Nullable ScanReplyTrailer trailer,
             RespWriter out) {
         boolean includesNext = includesNext();
-        int laterFields = (includesNext ? 1 : 0) + (trailer == null ? 0 : ScanTrailer.FIELD_COUNT);
+        int laterFields =
+                (includesNext ? 1 : 0) + (trailer == null ? 0 : ScanReplyTrailer.FIELD_COUNT);
         int laterBytes =
-                (includesNext ? NEXT_BYTES : 0) + (trailer == null ? 0 : ScanTrailer.MAX_BYTES);
+                (includesNext ? NEXT_BYTES : 0)
+                        + (trailer == null ? 0 : ScanReplyTrailer.MAX_BYTES);
         EventReplies.pageHeader(next != ScanRange.NO_MORE, eventCount, laterFields, out);
         out.reserve(events.bytes().readableBytes() + laterBytes);
         out.frames(events);

@@ -1,73 +1,135 @@
 package io.sierra.server.commands.events;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.cluster.Node;
-import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.Account;
 import io.sierra.server.access.User;
-import io.sierra.server.commands.events.EraseCommand.EraseTombstoneFactory;
-import io.sierra.server.commands.events.StreamOrder.Stored;
-import io.sierra.storage.backup.internal.IdFile;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.SnapshotStreamNaming;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.LatestEnd;
+import io.sierra.server.commands.events.EventDeletionRequest.Stored;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.erase.SnapshotStreamNaming;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.SnapshotFinder;
+import io.sierra.storage.read.StreamErasure;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.UUID;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Erases the snapshots that precede the tombstone of a whole stream, with a second tombstone. The
- * position of the first tombstone fixes the range, so a retry completes an interrupted erasure and
- * erases no newer snapshot.
+ * Erases the snapshots (saved aggregate states) of a stream that {@code EERASE} erases. Their
+ * tombstones precede the stream's, so that no failure or crash leaves the snapshots of erased
+ * events. All methods block.
  *
- * @param account the requesting user, who must be allowed to append to the snapshot stream
+ * @param limits the requesting user's permissions; null if the user is unrestricted
  */
-record SnapshotEraser(Node node, @Nullable Account account, EraseTombstoneFactory requested)
-        implements StreamOrder.FollowUp {
+record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasure erasure) {
 
-    @Override
-    public @Nullable Stored store(Stored first, String user) throws IOException {
-        StreamOrder base = requested.order();
-        StreamId snapshots =
-                SnapshotStreamNaming.erasedWith(
-                        base.streamId(), requested.first(), requested.last());
-        User limits = account == null ? null : account.limits();
-        if (snapshots == null || (limits != null && !limits.mayAppendTo(snapshots))) {
-            return null;
+    /** Erases the snapshots under both keys, or throws before it has erased any. */
+    void eraseBeforeStream(long watermark) throws IOException {
+        StreamId snapshots = erasure.snapshots(node.reader(), watermark);
+        if (snapshots == null) {
+            return;
         }
-        EventId id = base.id() == null ? null : derivedId(first.id(), base.key().hash());
-        StreamOrder order = new StreamOrder(snapshots, base.key(), id, Erasure.EVENT_NAME);
-        EraseTombstoneFactory factory = new EraseTombstoneFactory(order, 0, Long.MAX_VALUE);
-        long end = first.partitionSequence();
-        return order.store(
-                node,
-                user,
+        PartitionKey ownKey = node.keyRule().keyOf(snapshots);
+        List<ScanRange> underOwnKey =
+                ownKey.equals(erasure.key()) || isDefaultKeyUsedByAnotherStream()
+                        ? List.of()
+                        : finder(snapshots, ownKey, LatestEnd.of(node, ownKey))
+                                .rangesNamedSnapshot();
+        if (!underOwnKey.isEmpty()
+                || finder(snapshots, erasure.key(), watermark).hasReadableEvent()) {
+            requirePermission(snapshots);
+            requireDispensable(watermark, underOwnKey.isEmpty() ? erasure.key() : ownKey);
+        }
+        for (ScanRange versions : underOwnKey) {
+            EraseTombstoneFactory factory =
+                    factory(snapshots, ownKey, versions.first(), versions.last());
+            awaitVisible(factory.request().store(node, user, factory));
+        }
+        eraseUpTo(snapshots, watermark);
+    }
+
+    /**
+     * Erases the snapshots that clients have stored in the meantime. A retry erases none that is
+     * newer than the stream's tombstone.
+     */
+    void eraseAfterStream(Stored tombstone) throws IOException {
+        long end = tombstone.partitionSequence();
+        StreamId snapshots = erasure.snapshots(node.reader(), end);
+        if (snapshots != null && finder(snapshots, erasure.key(), end).hasReadableEvent()) {
+            requirePermission(snapshots);
+            requireDispensable(node.reader().watermark(tombstone.partitionId()), erasure.key());
+            eraseUpTo(snapshots, end);
+        }
+    }
+
+    /** Snapshots without a key belong to the stream without a key, if there is one. */
+    private boolean isDefaultKeyUsedByAnotherStream() throws IOException {
+        StreamId stream = erasure.streamId();
+        PartitionKey defaultKey = node.keyRule().keyOf(stream);
+        return !defaultKey.equals(erasure.key())
+                && node.reader().streamVersion(stream, defaultKey, LatestEnd.of(node, defaultKey))
+                        >= 0;
+    }
+
+    private void requirePermission(StreamId snapshots) {
+        if (limits != null && !limits.mayAppendTo(snapshots)) {
+            throw new RefusedException(
+                    "NOPERM the stream has snapshots, so this command needs permission to append to"
+                            + " the stream "
+                            + snapshots);
+        }
+    }
+
+    private void requireDispensable(long watermark, PartitionKey snapshotKey) throws IOException {
+        try {
+            erasure.requireSnapshotsDispensable(node.reader(), watermark, snapshotKey);
+        } catch (IllegalArgumentException e) {
+            throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Erases the snapshots under the stream's key that precede a partition sequence. */
+    private void eraseUpTo(StreamId snapshots, long end) throws IOException {
+        EraseTombstoneFactory factory = factory(snapshots, erasure.key(), 0, Long.MAX_VALUE);
+        EventDeletionRequest.Maker upToEnd =
                 (reader, partitionId, _, _) -> {
-                    EraseOrder tombstone = factory.make(reader, partitionId, end, user);
+                    NewTombstone tombstone = factory.make(reader, partitionId, end, user);
                     return tombstone == null && mayHaveLostSnapshots()
                             ? factory.forLostEvents(node, partitionId, end, user)
                             : tombstone;
-                });
+                };
+        awaitVisible(factory.request().store(node, user, upToEnd));
     }
 
     /** Returns true if a backup may have snapshots that this node has never seen or has lost. */
     private boolean mayHaveLostSnapshots() throws IOException {
         Path directory = Path.of(node.status().directory());
-        return SnapshotStreamNaming.baseOf(requested.order().streamId()) == null
-                && (IdFile.HISTORY.of(directory).isPresent()
-                        || IdFile.LOSS.of(directory).isPresent());
+        return SnapshotStreamNaming.baseOf(erasure.streamId()) == null
+                && (HistoryIdFile.HISTORY.of(directory).isPresent()
+                        || HistoryIdFile.LOSS.of(directory).isPresent());
     }
 
-    private static EventId derivedId(EventId first, int keyHash) {
-        UUID digest = UUID.nameUUIDFromBytes(("snapshots of " + first).getBytes(UTF_8));
-        ByteBuffer bytes =
-                ByteBuffer.allocate(2 * Long.BYTES)
-                        .putLong(digest.getMostSignificantBits())
-                        .putLong(digest.getLeastSignificantBits());
-        return EventId.derive(bytes.array(), keyHash);
+    private void awaitVisible(@Nullable Stored tombstone) {
+        if (tombstone != null) {
+            tombstone.awaitVisibleOnAllNodes(node);
+        }
+    }
+
+    private SnapshotFinder finder(StreamId snapshots, PartitionKey key, long watermark) {
+        return new SnapshotFinder(node.reader(), snapshots, key, watermark);
+    }
+
+    private static EraseTombstoneFactory factory(
+            StreamId snapshots, PartitionKey key, long first, long last) {
+        return new EraseTombstoneFactory(
+                new EventDeletionRequest(snapshots, key, /* id= */ null, Tombstone.EVENT_NAME),
+                first,
+                last);
     }
 }

@@ -1,14 +1,14 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.connection.Read;
+import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.StreamReplies;
-import io.sierra.storage.read.StreamRange;
+import io.sierra.server.resp.StreamListingReplies;
+import io.sierra.storage.read.StreamNameRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
@@ -16,16 +16,11 @@ import java.nio.charset.StandardCharsets;
  * {@code ESTREAMS [PREFIX <text>] [AFTER <stream_id>] [COUNT <n>] [WITH VERSION TIME EVENTS]}:
  * lists streams, sorted by id.
  */
-public final class StreamsCommand implements ServerCommand {
+final class StreamsCommand implements ServerCommand.NonTransactional {
     private static final long DEFAULT_COUNT = 100;
 
     @Override
-    public String insteadInTransaction() {
-        return "";
-    }
-
-    @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         String prefix = "";
         String after = "";
         long count = DEFAULT_COUNT;
@@ -74,15 +69,15 @@ public final class StreamsCommand implements ServerCommand {
             boolean withVersion,
             boolean withTime,
             boolean withEvents)
-            implements Read.Listing {
+            implements ClientReadRequest.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            StreamRange range =
-                    new StreamRange(
+            StreamNameRange range =
+                    new StreamNameRange(
                             prefix.getBytes(StandardCharsets.UTF_8),
                             after.getBytes(StandardCharsets.UTF_8));
-            StreamReplies.page(
-                    StreamLists.page(range, count, context),
+            StreamListingReplies.page(
+                    VisibleStreamLister.page(range, count, context),
                     withVersion,
                     withTime,
                     withEvents,

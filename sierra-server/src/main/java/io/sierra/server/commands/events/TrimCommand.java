@@ -1,90 +1,126 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.event.Deadline;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.Account;
-import io.sierra.server.commands.Client;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
+import io.sierra.server.commands.events.EventDeletionRequest.Maker;
 import io.sierra.server.connection.Request;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.internal.StreamTrimOperation;
+import io.sierra.storage.read.NewTombstone;
+import io.sierra.storage.read.StreamTrimOperation;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * {@code ETRIM <stream_id> KEEP <n> | BEFORE <version> | ALL [PARTITION_KEY <uuid>] [EVENT_ID
- * <uuid>]}: permanently removes the oldest events of a stream.
+ * <uuid>] [FORCE]}: permanently removes the oldest events of a stream.
  */
-public final class TrimCommand implements ServerCommand {
-    private static final Logger LOG = LoggerFactory.getLogger(TrimCommand.class);
-
-    @Override
-    public String insteadInTransaction() {
-        return "";
+public final class TrimCommand implements ServerCommand.NonTransactional {
+    /** What a trim removes, once its partition key is known. */
+    private interface Extent {
+        Maker of(EventDeletionRequest trim);
     }
 
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         StreamId streamId = words.takeStreamId("stream id");
-        Trim.End end;
-        if (words.takeKeyword("KEEP")) {
-            end = Trim.End.keeping(words.takeNumber("number after KEEP"));
-        } else if (words.takeKeyword("BEFORE")) {
-            long version = words.takeNumber("version after BEFORE");
-            end = before(version);
-        } else if (words.takeKeyword("ALL")) {
-            end = null;
-        } else {
-            throw words.unexpected("KEEP, BEFORE or ALL");
-        }
-        StreamOrder order = StreamOrder.take(words, streamId, Expiry.Trim.EVENT_NAME);
-        StreamOrder.Maker maker =
-                end == null ? new TrimAll(order, client.access().account()) : new Trim(order, end);
-        return order.request(client, maker, order::write);
+        Extent extent = takeExtent(words, client.access().account());
+        DeletionOptions options = DeletionOptions.take(words, /* allowsForce= */ true);
+        EventDeletionRequest requested =
+                requestOf(streamId, words.keyOf(streamId, options.key()), options);
+        TrimKeyResolver keys = new TrimKeyResolver(client.node(), streamId);
+        User limits = client.access().limits();
+        EventDeletionRequest.Deletion deletion =
+                user -> {
+                    EventDeletionRequest trim =
+                            options.key() == null
+                                    ? requestOf(streamId, keys.resolve(), options)
+                                    : requested;
+                    Maker maker = extent.of(trim);
+                    if (!options.isForced() && TrimGroupGuard.protects(streamId)) {
+                        maker = new TrimGroupGuard(client, limits, trim).guard(maker);
+                    }
+                    if (options.key() == null) {
+                        maker = keys.guard(trim.key(), maker);
+                    }
+                    return trim.store(client.node(), user, maker);
+                };
+        return requested.request(client, deletion, requested::write);
     }
 
-    /**
-     * Returns the bound for BEFORE. Rejects a timestamp, and warns of other values past the end.
-     */
-    private static Trim.End before(long version) {
+    private static EventDeletionRequest requestOf(
+            StreamId streamId, PartitionKey key, DeletionOptions options) {
+        return new EventDeletionRequest(streamId, key, options.id(), Expiry.Trim.EVENT_NAME);
+    }
+
+    private static Extent takeExtent(ArgumentCursor words, @Nullable Account account) {
+        if (words.takeKeyword("KEEP")) {
+            Keep keep = new Keep(words.takeNumber("number after KEEP"));
+            return trim -> new TrimTombstoneFactory(trim, keep);
+        }
+        if (words.takeKeyword("BEFORE")) {
+            long version = words.takeNumber("version after BEFORE");
+            return trim -> new TrimTombstoneFactory(trim, before(version));
+        }
+        if (words.takeKeyword("ALL")) {
+            return trim -> new TrimAll(trim, account);
+        }
+        throw words.unexpected("KEEP, BEFORE or ALL");
+    }
+
+    /** Returns the bound for BEFORE, which rejects a version beyond the stream's end. */
+    private static TrimTombstoneFactory.End before(long version) {
         return (reader, order, watermark) -> {
             try {
-                order.trim().rejectTimestamp(version, reader, watermark);
+                order.trim().requireWithinStream(version, reader, watermark);
             } catch (IllegalArgumentException e) {
-                throw Words.invalidArgument(String.valueOf(e.getMessage()));
-            }
-            long next = reader.streamVersion(order.streamId(), order.key(), watermark) + 1;
-            if (version > next
-                    && reader.firstVersion(order.streamId(), order.key(), watermark) >= 0) {
-                LOG.warn(
-                        "ETRIM {} BEFORE {} removes all events: BEFORE takes a stream version, not"
-                                + " a timestamp, and the last version is {}",
-                        order.streamId(),
-                        version,
-                        next - 1);
+                throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
             }
             return version;
         };
     }
 
-    private record TrimAll(StreamOrder order, @Nullable Account account)
-            implements StreamOrder.Maker {
+    /**
+     * The bound for KEEP. It stays where it was first found, or a group could never catch up with
+     * the trim of a busy stream.
+     */
+    private static final class Keep implements TrimTombstoneFactory.End {
+        private final long events;
+        private @Nullable Long firstKept;
+
+        Keep(long events) {
+            this.events = events;
+        }
+
         @Override
-        public @Nullable EraseOrder make(
+        public long find(EventReader reader, EventDeletionRequest order, long watermark)
+                throws IOException {
+            if (firstKept == null) {
+                firstKept =
+                        reader.streamVersion(order.streamId(), order.key(), watermark) + 1 - events;
+            }
+            return firstKept;
+        }
+    }
+
+    private record TrimAll(EventDeletionRequest order, @Nullable Account account) implements Maker {
+        @Override
+        public @Nullable NewTombstone make(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException {
-            EraseOrder tombstone;
+            NewTombstone tombstone;
             try {
                 tombstone = order.trim().all(reader, partitionId, watermark, user);
             } catch (IllegalArgumentException e) {
-                throw Words.invalidArgument(String.valueOf(e.getMessage()));
+                throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
             }
             StreamId stream = order.streamId();
             if (tombstone == null
@@ -93,15 +129,17 @@ public final class TrimCommand implements ServerCommand {
                                     Deadline.recordStreamOf(stream), order.key(), /* id= */ null)
                             .holdsDeadlines(reader, watermark)) {
                 // The stream has no generation to end, so an erasure removes its deadline.
-                StreamOrder erasure =
-                        new StreamOrder(stream, order.key(), /* id= */ null, Erasure.EVENT_NAME);
-                return new EraseCommand.EraseTombstoneFactory(erasure, 0, Long.MAX_VALUE)
+                EventDeletionRequest erasure =
+                        new EventDeletionRequest(
+                                stream, order.key(), /* id= */ null, Tombstone.EVENT_NAME);
+                return new EraseTombstoneFactory(erasure, 0, Long.MAX_VALUE)
                         .forDeadlinesOnly(reader, partitionId, watermark, user);
             }
             if (tombstone != null && account != null) {
-                Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, tombstone.event().payload());
-                for (Erasure ofStream : Objects.requireNonNull(parsed).byStream()) {
-                    StreamOrder.requireRight(account.limits(), ofStream.streamId());
+                Tombstone parsed =
+                        Tombstone.parse(partitionId, 0, 0, 0, tombstone.event().payload());
+                for (Tombstone ofStream : Objects.requireNonNull(parsed).byStream()) {
+                    EventDeletionRequest.requireRight(account.limits(), ofStream.streamId());
                 }
             }
             return tombstone;

@@ -1,6 +1,8 @@
 /**
- * Commands that append, read, count, erase and trim events. Start with {@link AppendCommand} for a
- * write and {@link ScanCommand} for a read.
+ * SierraDB's own commands for events and streams, such as {@code EAPPEND} and {@code ESCAN}. They
+ * append, read, count, erase and trim events, schedule events for later (deadlines), and set
+ * retention policies. Start with {@link AppendCommand} for a write and {@link ScanCommand} for a
+ * read.
  */
 @NullMarked
 package io.sierra.server.commands.events;

@@ -1,23 +1,27 @@
 package io.sierra.server.commands.feed;
 
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
-import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
+import static io.sierra.storage.read.EventFieldCopier.payloadOf;
+import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 
 import io.sierra.protocol.command.Command.Start;
-import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
-import io.sierra.storage.read.LongRead;
+import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.function.BiPredicate;
 
 /**
- * Decides whether the gaps in one partition held application events or only bookkeeping. Compaction
- * removes the stream ids of expired events, so the evidence is the tombstones, which are permanent.
- * A gap that they cannot explain counts as application events.
+ * Decides whether a consumer of the event feed has missed application events because they expired
+ * before it read them. Expired events leave gaps in a partition's sequence numbers, but so do the
+ * server's own records, which do not matter to consumers.
+ *
+ * <p>Compaction removes the stream ids of expired events, so this class consults the tombstones,
+ * the permanent records of what was deleted. A gap that they cannot explain counts as application
+ * events.
  */
 final class ExpiredEventDetector {
     /** After this many application tombstones, all earlier gaps count as application events. */
@@ -90,7 +94,7 @@ final class ExpiredEventDetector {
         readTo = watermark;
     }
 
-    private void add(Erasure tombstone) {
+    private void add(Tombstone tombstone) {
         if (tombstone.firstSequence() <= tombstone.lastSequence()) {
             firstExpired = Math.min(firstExpired, tombstone.firstSequence());
             lastExpired = Math.max(lastExpired, tombstone.lastSequence());
@@ -131,13 +135,13 @@ final class ExpiredEventDetector {
      * events.
      */
     private static void visitNewestFirst(
-            EventReader reader, int partitionId, long first, BiPredicate<Erasure, byte[]> visitor)
+            EventReader reader, int partitionId, long first, BiPredicate<Tombstone, byte[]> visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId);
         boolean[] continues = {first < watermark};
         EventVisitor bounded =
                 event -> {
-                    Erasure tombstone = tombstoneOf(event);
+                    Tombstone tombstone = tombstoneOf(event);
                     continues[0] =
                             event.partitionSequence() >= first
                                     && (tombstone == null
@@ -148,13 +152,13 @@ final class ExpiredEventDetector {
         long next = Long.MAX_VALUE;
         for (int pages = 1; continues[0] && next != ScanRange.NO_MORE; pages++) {
             if (pages % SLICE_PAGES == 0) {
-                LongRead.beginNextSlice();
+                ReadCancellation.beginNextSlice();
             }
             ScanRange range = new ScanRange(0, next, /* isBackwards= */ true);
             next =
                     reader.scanStream(
-                            Erasure.STREAM,
-                            Erasure.keyOf(partitionId),
+                            Tombstone.STREAM,
+                            Tombstone.keyOf(partitionId),
                             range,
                             MAX_TOMBSTONES,
                             watermark,

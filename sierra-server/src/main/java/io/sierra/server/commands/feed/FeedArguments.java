@@ -3,27 +3,27 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.groups.delivery.AbstractGroupMember;
+import io.sierra.groups.state.FilterOptions;
+import io.sierra.groups.state.GroupFilter;
+import io.sierra.groups.state.Rejection;
+import io.sierra.groups.state.StreamHoldRequest;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
-import io.sierra.protocol.internal.FeedToken;
-import io.sierra.protocol.internal.StreamPrefixes;
-import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.Words;
-import io.sierra.server.commands.internal.FieldsArgument;
-import io.sierra.server.commands.internal.FilterArguments;
-import io.sierra.server.commands.internal.GroupRequests;
-import io.sierra.server.groups.Group;
-import io.sierra.server.groups.internal.FilterOptions;
-import io.sierra.server.groups.internal.Rejection;
-import io.sierra.server.groups.internal.StreamHolds;
-import io.sierra.server.groups.internal.delivery.TrackedMember;
-import io.sierra.server.internal.PollerRegistry.MemberKey;
-import io.sierra.server.resp.internal.EventFields;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.protocol.consumer.StreamPrefixes;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventFilterOptionParser;
+import io.sierra.server.commands.EventFormatOptionParser;
+import io.sierra.server.commands.GroupCommandSupport;
+import io.sierra.server.consumers.FeedConsumerRegistry.MemberKey;
+import io.sierra.server.resp.EventReplyFormat;
+import io.sierra.storage.selection.IndexQuery;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,18 +44,18 @@ final class FeedArguments {
     private static final long MAX_FILTER_VERSION = 999_999_999_999_999_999L;
     private static final Start START = new Start.At(0);
 
-    private final FilterArguments filter;
+    private final EventFilterOptionParser filter;
     private boolean hasAfter;
     private @Nullable FeedToken token;
     private @Nullable Start from;
     private long count;
     private long blockMillis = Poll.NO_WAIT;
     private boolean isJson;
-    private EventFields fields = EventFields.MAP;
+    private EventReplyFormat fields = EventReplyFormat.MAP;
     private @Nullable String name;
     private @Nullable MemberKey member;
     private boolean hasAck;
-    private @Nullable GroupToken ack;
+    private @Nullable GroupAckToken ack;
     private final List<Rejection> rejections = new ArrayList<>();
     private final Map<Integer, Set<String>> holds = new HashMap<>();
     private int holdCount;
@@ -67,22 +67,22 @@ final class FeedArguments {
     /** The filter version of the poll that returned the token. */
     private long tokenFilterVersion;
 
-    FeedArguments(Words words) {
-        filter = new FilterArguments(words, StreamPrefixes.MAX_COUNT);
+    FeedArguments(ArgumentCursor words) {
+        filter = new EventFilterOptionParser(words, StreamPrefixes.MAX_COUNT);
         while (!words.atEnd()) {
             takeOption(words);
         }
         checkGroupOptions();
         if (isJson && !fields.isMap()) {
-            throw Words.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
+            throw ArgumentCursor.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
         }
         if (hasErasures && filter.prefixes().isEmpty()) {
-            throw Words.invalidArgument(
+            throw ArgumentCursor.invalidArgument(
                     "ERASURES needs STREAMPREFIX; without a prefix, add StreamErased to NAMES");
         }
         if (token != null && token.filterHash() != filterHash()) {
             if (filterVersion <= tokenFilterVersion) {
-                throw Words.invalidArgument(
+                throw ArgumentCursor.invalidArgument(
                         "the token after AFTER was returned for another filter: pass the same"
                                 + " STREAMPREFIX and NAMES as before, or start again with an empty"
                                 + " token. To keep the position, pass a FILTERVERSION above "
@@ -95,93 +95,95 @@ final class FeedArguments {
     private void checkGroupOptions() {
         for (Rejection rejection : rejections) {
             if (ack == null) {
-                throw Words.invalidArgument(
+                throw ArgumentCursor.invalidArgument(
                         "REJECT needs GROUP, and ACK with the token of the event's page");
             }
             if (ack.checkpoints().stream()
                     .noneMatch(each ->
                             each.partitionId() == rejection.partitionId()
                                     && each.next() > rejection.sequence())) {
-                throw Words.invalidArgument(rejection.notInPage());
+                throw ArgumentCursor.invalidArgument(rejection.notInPage());
             }
         }
         if (member == null) {
             if (maxDeliveries != null) {
-                throw Words.invalidArgument("MAXDELIVERIES needs GROUP");
+                throw ArgumentCursor.invalidArgument("MAXDELIVERIES needs GROUP");
             }
             if (!holds.isEmpty()) {
-                throw Words.invalidArgument("HOLD needs GROUP");
+                throw ArgumentCursor.invalidArgument("HOLD needs GROUP");
             }
             if (hasAck || leaves) {
-                throw Words.invalidArgument(
+                throw ArgumentCursor.invalidArgument(
                         "the options ACK and LEAVE need GROUP; without a group, use AFTER");
             }
         } else if (hasAfter || name != null) {
-            throw Words.invalidArgument(
+            throw ArgumentCursor.invalidArgument(
                     "a group cannot be combined with AFTER or NAME: pass the token after ACK");
         } else if (ack != null
                 && filterVersion <= tokenFilterVersion
-                && ack.scope() != GroupToken.scopeOf(member, filterHash())) {
-            throw Words.invalidArgument(
+                && ack.scope() != GroupAckToken.scopeOf(member, filterHash())) {
+            throw ArgumentCursor.invalidArgument(
                     "the token after ACK was returned for another group, consumer or filter: pass"
                             + " the same arguments as before, or an empty token");
         }
     }
 
-    private void takeOption(Words words) {
+    private void takeOption(ArgumentCursor words) {
         if (words.takeKeyword("AFTER")) {
-            Words.requireFirst(!hasAfter, "AFTER");
+            ArgumentCursor.requireFirst(!hasAfter, "AFTER");
             hasAfter = true;
             token = takeToken(words, "AFTER", FeedToken::decode);
         } else if (words.takeKeyword("GROUP")) {
-            Words.requireFirst(member == null, "GROUP");
+            ArgumentCursor.requireFirst(member == null, "GROUP");
             member =
-                    new MemberKey(GroupRequests.takeGroup(words), takeName(words, "consumer name"));
+                    new MemberKey(
+                            GroupCommandSupport.takeGroup(words), takeName(words, "consumer name"));
         } else if (words.takeKeyword("ACK")) {
-            Words.requireFirst(!hasAck, "ACK");
+            ArgumentCursor.requireFirst(!hasAck, "ACK");
             hasAck = true;
-            ack = takeToken(words, "ACK", GroupToken::decode);
+            ack = takeToken(words, "ACK", GroupAckToken::decode);
         } else if (words.takeKeyword("REJECT")) {
             int partitionId =
                     Math.clamp(words.takeNumber("partition_id after REJECT"), 0, Integer.MAX_VALUE);
             long sequence = words.takeNumber("partition_sequence after REJECT <partition_id>");
-            rejections.add(GroupRequests.takeRejection(words).at(partitionId, sequence));
+            rejections.add(GroupCommandSupport.takeRejection(words).at(partitionId, sequence));
         } else if (words.takeKeyword("HOLD")) {
             takeHold(words);
         } else if (words.takeKeyword("LEAVE")) {
-            Words.requireFirst(!leaves, "LEAVE");
+            ArgumentCursor.requireFirst(!leaves, "LEAVE");
             leaves = true;
         } else if (words.takeKeyword("MAXDELIVERIES")) {
-            Words.requireFirst(maxDeliveries == null, "MAXDELIVERIES");
-            maxDeliveries = GroupRequests.takeMaxDeliveries(words);
+            ArgumentCursor.requireFirst(maxDeliveries == null, "MAXDELIVERIES");
+            maxDeliveries = GroupCommandSupport.takeMaxDeliveries(words);
         } else if (words.takeKeyword("NAME")) {
-            Words.requireFirst(name == null, "NAME");
+            ArgumentCursor.requireFirst(name == null, "NAME");
             name = takeName(words, "name after NAME");
         } else if (words.takeKeyword("FROM")) {
-            Words.requireFirst(from == null, "FROM");
+            ArgumentCursor.requireFirst(from == null, "FROM");
             from = takeStart(words);
         } else if (words.takeKeyword("COUNT")) {
-            Words.requireFirst(count == 0, "count");
+            ArgumentCursor.requireFirst(count == 0, "count");
             count = words.takePositiveNumber();
         } else if (words.takeKeyword("BLOCK")) {
-            Words.requireFirst(!mayBlock(), "block");
+            ArgumentCursor.requireFirst(!mayBlock(), "block");
             blockMillis = words.takeNumber("milliseconds after BLOCK");
         } else if (words.takeKeyword("FORMAT")) {
-            Words.requireFirst(!isJson, "FORMAT");
+            ArgumentCursor.requireFirst(!isJson, "FORMAT");
             isJson = words.takeKeyword("JSON");
             if (!isJson) {
                 throw words.unexpected("JSON after FORMAT");
             }
         } else if (words.takeKeyword("FIELDS")) {
-            fields = FieldsArgument.take(words, fields);
+            fields = EventFormatOptionParser.take(words, fields);
         } else {
             takeFilterOption(words);
         }
     }
 
-    private void takeHold(Words words) {
+    private void takeHold(ArgumentCursor words) {
         if (++holdCount > MAX_HOLDS) {
-            throw Words.invalidArgument("HOLD can be given at most " + MAX_HOLDS + " times");
+            throw ArgumentCursor.invalidArgument(
+                    "HOLD can be given at most " + MAX_HOLDS + " times");
         }
         int partitionId =
                 Math.clamp(words.takeNumber("partition_id after HOLD"), 0, Integer.MAX_VALUE);
@@ -189,15 +191,16 @@ final class FeedArguments {
         holds.computeIfAbsent(partitionId, _ -> new HashSet<>()).add(stream);
     }
 
-    private void takeFilterOption(Words words) {
+    private void takeFilterOption(ArgumentCursor words) {
         if (words.takeKeyword("ERASURES")) {
-            Words.requireFirst(!hasErasures, "ERASURES");
+            ArgumentCursor.requireFirst(!hasErasures, "ERASURES");
             hasErasures = true;
         } else if (words.takeKeyword("FILTERVERSION")) {
-            Words.requireFirst(filterVersion == 0, "FILTERVERSION");
+            ArgumentCursor.requireFirst(filterVersion == 0, "FILTERVERSION");
             filterVersion = words.takeNumber("number after FILTERVERSION");
             if (filterVersion < 1 || filterVersion > MAX_FILTER_VERSION) {
-                throw Words.invalidArgument("FILTERVERSION must be 1 to " + MAX_FILTER_VERSION);
+                throw ArgumentCursor.invalidArgument(
+                        "FILTERVERSION must be 1 to " + MAX_FILTER_VERSION);
             }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
@@ -207,19 +210,20 @@ final class FeedArguments {
         }
     }
 
-    private static String takeName(Words words, String what) {
+    private static String takeName(ArgumentCursor words, String what) {
         String text = words.takeText(what);
         if (text.isEmpty()
                 || text.getBytes(UTF_8).length > MAX_NAME_BYTES
                 || text.chars().anyMatch(Character::isISOControl)) {
-            throw Words.invalidArgument(
+            throw ArgumentCursor.invalidArgument(
                     "the %s must be 1 to %d bytes without control characters"
                             .formatted(what, MAX_NAME_BYTES));
         }
         return text;
     }
 
-    private <T> @Nullable T takeToken(Words words, String option, Function<byte[], T> decoder) {
+    private <T> @Nullable T takeToken(
+            ArgumentCursor words, String option, Function<byte[], T> decoder) {
         byte[] text = words.takeData();
         if (text == null) {
             throw words.unexpected("a token or an empty string after " + option);
@@ -233,7 +237,7 @@ final class FeedArguments {
         try {
             return text.length == 0 ? null : decoder.apply(text);
         } catch (IllegalArgumentException e) {
-            throw Words.invalidArgument(
+            throw ArgumentCursor.invalidArgument(
                     "the token after "
                             + option
                             + " "
@@ -242,7 +246,7 @@ final class FeedArguments {
         }
     }
 
-    private static Start takeStart(Words words) {
+    private static Start takeStart(ArgumentCursor words) {
         if (words.takeKeyword("START")) {
             return START;
         }
@@ -271,7 +275,7 @@ final class FeedArguments {
     }
 
     /** Returns the token to acknowledge, or null if it is absent or empty. */
-    @Nullable GroupToken ack() {
+    @Nullable GroupAckToken ack() {
         return ack;
     }
 
@@ -284,8 +288,8 @@ final class FeedArguments {
         return maxDeliveries == null ? 0 : maxDeliveries;
     }
 
-    StreamHolds holds() {
-        return new StreamHolds(holds);
+    StreamHoldRequest holds() {
+        return new StreamHoldRequest(holds);
     }
 
     boolean releases() {
@@ -317,8 +321,8 @@ final class FeedArguments {
         return StreamPrefixes.ofUtf8(filter.prefixes());
     }
 
-    Group.Filter groupFilter() {
-        return TrackedMember.filterOf(filter.names(), prefixes());
+    GroupFilter groupFilter() {
+        return AbstractGroupMember.filterOf(filter.names(), prefixes());
     }
 
     /** Returns where to start without a token. */
@@ -333,7 +337,8 @@ final class FeedArguments {
     /** Returns the filter, which excludes the system streams that the prefix does not name. */
     EventFilter filter() {
 
-        EventFilter selected = filter.filter().and(new SystemStreamFilter(filter.prefixes()));
+        EventFilter selected =
+                filter.filter().and(new SystemStreamExcludingFilter(filter.prefixes()));
         // The index ignores the times of state records, so a merge of these records must scan.
         return filter.prefixes().stream()
                         .anyMatch(prefix -> SystemStreamKind.isState(prefix, prefix.length))
@@ -342,7 +347,7 @@ final class FeedArguments {
     }
 
     /** Adds the tombstones that ERASURES selects to a filter. */
-    EventFilter withErasures(EventFilter events, Client client) {
+    EventFilter withErasures(EventFilter events, CommandDispatcher client) {
         return hasErasures
                 ? new TombstoneIncludingFilter(events, filter.prefixes(), client.access().limits())
                 : events;
@@ -383,7 +388,7 @@ final class FeedArguments {
         return blockMillis;
     }
 
-    EventFields fields() {
-        return isJson ? EventFields.JSON : fields;
+    EventReplyFormat fields() {
+        return isJson ? EventReplyFormat.JSON : fields;
     }
 }

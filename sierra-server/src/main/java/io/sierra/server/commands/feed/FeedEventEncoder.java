@@ -2,37 +2,37 @@ package io.sierra.server.commands.feed;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.sierra.server.commands.internal.EventJsonEncoder;
+import io.sierra.server.commands.EventJsonEncoder;
 import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.internal.EventFields;
-import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the events of one page, and limits the heap that they take until the page is complete.
- * Not thread-safe.
+ * Encodes small events for an {@code EFEED} reply as soon as they are read, which saves a second
+ * read, and limits the heap that they take until the reply is complete. Not thread-safe.
  */
 final class FeedEventEncoder {
     /** For a larger event, a second read costs little compared with sending the event. */
     private static final int MAX_EVENT_BYTES = 4 << 10;
 
-    private final EventFields fields;
+    private final EventReplyFormat fields;
     private final ByteBuf scratch = Unpooled.buffer(0);
     private final RespWriter scratchWriter;
     private long leftBytes = Share.EVENTS_PER_FEED_PAGE.bytes();
     private long escapeBytes;
 
-    FeedEventEncoder(EventFields fields, RespVersion version) {
+    FeedEventEncoder(EventReplyFormat fields, RespVersion version) {
         this.fields = fields;
         this.scratchWriter = new RespWriter(scratch, version);
     }
 
     /** Writes an event of any size. */
-    static void write(EventView event, EventFields fields, RespWriter writer) {
+    static void write(EventView event, EventReplyFormat fields, RespWriter writer) {
         if (fields.isJson()) {
             writer.frames(EventJsonEncoder.ofThread().event(event, writer));
         } else {

@@ -1,10 +1,10 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.internal.PartitionScan;
-import io.sierra.storage.read.internal.SkipBudget;
+import io.sierra.storage.read.PartitionScan;
+import io.sierra.storage.read.ScanSkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,9 +16,9 @@ import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the events of one page by merging the partitions, a transaction at a time. It keeps event
- * headers and a bounded number of encoded events, so its memory does not depend on the size of the
- * events.
+ * Merges the events of all partitions by time, a transaction at a time, to choose the events of one
+ * {@code EFEED} reply. It keeps event headers and a bounded number of encoded events, so its memory
+ * does not depend on the size of the events.
  */
 final class FeedMerger {
     /** A page ends after skipping this many events, which bounds the time that it takes. */
@@ -35,12 +35,12 @@ final class FeedMerger {
     private final EventReader reader;
     private final EventFilter filter;
     private final PageLimit limit;
-    private final FeedSession session;
+    private final FeedReadCache session;
 
     private final List<FeedPage.Entry> events = new ArrayList<>();
 
     /** By partition id, the last event that the page has passed. */
-    private final Int2ObjectHashMap<EventHeader> passed = new Int2ObjectHashMap<>();
+    private final Int2ObjectHashMap<FeedEventHeader> passed = new Int2ObjectHashMap<>();
 
     private final FeedEventEncoder encoder;
     private final PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
@@ -55,14 +55,14 @@ final class FeedMerger {
     private int skippedEvents;
     private long skippedBytes;
 
-    private final PageGaps gaps;
-    private final SkipBudget skips = new SkipBudget();
+    private final SequenceGapTracker gaps;
+    private final ScanSkipBudget skips = new ScanSkipBudget();
 
     FeedMerger(
             EventReader reader,
             EventFilter filter,
             PageLimit limit,
-            FeedSession session,
+            FeedReadCache session,
             FeedEventEncoder encoder) {
         this.encoder = encoder;
         this.reader = reader;
@@ -70,7 +70,7 @@ final class FeedMerger {
         this.limit = limit;
         this.laterLimit = limit;
         this.session = session;
-        this.gaps = new PageGaps(reader, session, filter.query());
+        this.gaps = new SequenceGapTracker(reader, session, filter.query());
     }
 
     /**
@@ -79,7 +79,7 @@ final class FeedMerger {
      * @param ends by partition id, the exclusive end to read up to
      * @param prepared must have been read with the same filter, permissions and encoding
      */
-    FeedPage merge(FeedToken start, long[] ends, PreparedPage prepared) throws IOException {
+    FeedPage merge(FeedToken start, long[] ends, PrefetchedPage prepared) throws IOException {
         open(start, ends, prepared);
         boolean endsInGaps = takeTransactions() && skips.isSpent();
         FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
@@ -125,9 +125,9 @@ final class FeedMerger {
                 moved.add(cursor.partitionId());
             }
         }
-        EventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
+        FeedEventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
         for (int id : moved) {
-            token.hashes()[id] = EventHeader.hashBefore(reader, id, token.next()[id]);
+            token.hashes()[id] = FeedEventHeader.hashBefore(reader, id, token.next()[id]);
         }
     }
 
@@ -154,15 +154,15 @@ final class FeedMerger {
     }
 
     /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
-    @Nullable PreparedPage remainder() {
+    @Nullable PrefetchedPage remainder() {
         encoder.reset();
         heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
         return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()
-                ? new PreparedPage(heads)
+                ? new PrefetchedPage(heads)
                 : null;
     }
 
-    private void open(FeedToken start, long[] ends, PreparedPage prepared) throws IOException {
+    private void open(FeedToken start, long[] ends, PrefetchedPage prepared) throws IOException {
         long[] next = start.next();
         int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
         reader.prefetch(
@@ -171,7 +171,7 @@ final class FeedMerger {
                 gaps.query());
         for (int id : active) {
             PageLimit share = limit.dividedBy(active.length);
-            PartitionLookahead lookahead = session.lookahead(id);
+            PartitionMergeTimeResolver lookahead = session.lookahead(id);
             PartitionCursor cursor =
                     new PartitionCursor(
                             id, next[id], ends[id], reader, filter, lookahead, share, encoder, gaps,
@@ -197,8 +197,8 @@ final class FeedMerger {
         int countBefore = events.size();
         long bytesBefore = bytes;
         boolean isFirst = pageEvents() == 0;
-        EventHeader first = Objects.requireNonNull(cursor.peek()).header();
-        PageGaps.Range found = null;
+        FeedEventHeader first = Objects.requireNonNull(cursor.peek()).header();
+        SequenceGapTracker.Range found = null;
         boolean followsSkip = false;
         boolean fits = true;
         for (PartitionCursor.Step next = cursor.peek();
@@ -208,7 +208,7 @@ final class FeedMerger {
             if (!fits) {
                 break;
             }
-            found = PageGaps.Range.join(found, next.gaps());
+            found = SequenceGapTracker.Range.join(found, next.gaps());
             followsSkip |= next.followsSkip();
             cursor.advance();
         }
@@ -223,7 +223,7 @@ final class FeedMerger {
     }
 
     private boolean tryAdd(int partitionId, PartitionCursor.Step step, PageLimit size) {
-        EventHeader event = step.header();
+        FeedEventHeader event = step.header();
         if (!event.isSelected()) {
             skippedEvents++;
             skippedBytes += event.sizeBytes();

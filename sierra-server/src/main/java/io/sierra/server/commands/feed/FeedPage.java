@@ -1,11 +1,12 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that {@link FeedMerger} has chosen for a page.
+ * The events that {@link FeedMerger} has chosen for one reply (page) of the feed, which merges all
+ * partitions by time.
  *
  * @param events the events to deliver, in order
  * @param token the positions after the page, which also pass the events that were filtered out

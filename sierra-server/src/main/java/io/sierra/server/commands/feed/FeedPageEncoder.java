@@ -4,15 +4,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.ReplyKey;
+import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,25 +34,25 @@ final class FeedPageEncoder {
     private final EventReader reader;
     private final EventFilter filter;
     private final boolean isJson;
-    private final EventFields fields;
+    private final EventReplyFormat fields;
     private final RespVersion version;
     private final ByteBufAllocator allocator;
     private final int longFromBytes;
 
     /** The events of one partition in the page, and their encoded form. */
-    private final class Section implements SelectiveVisitor {
+    private final class Section implements FilteringEventVisitor {
         final LongArrayList sequences = new LongArrayList();
 
         /** The encoded length of each event of {@link #sequences}; 0 if it was left out. */
         final IntArrayList lengths = new IntArrayList();
 
-        final Frames encoded = new Frames(allocator.buffer(EventHeader.FIXED_BYTES));
+        final RespBuffer encoded = new RespBuffer(allocator.buffer(FeedEventHeader.FIXED_BYTES));
         final RespWriter writer = new RespWriter(encoded, version, longFromBytes);
         int moved;
 
         void read(int partitionId, long end) throws IOException {
             long last = sequences.getLong(sequences.size() - 1);
-            encoded.bytes().ensureWritable(sequences.size() * EventHeader.FIXED_BYTES);
+            encoded.bytes().ensureWritable(sequences.size() * FeedEventHeader.FIXED_BYTES);
             var _ =
                     reader.scanPartition(
                             partitionId, sequences.getLong(0), last, Long.MAX_VALUE, end, this);
@@ -121,7 +121,7 @@ final class FeedPageEncoder {
     FeedPageEncoder(
             EventReader reader,
             EventFilter filter,
-            EventFields fields,
+            EventReplyFormat fields,
             RespVersion version,
             ByteBufAllocator allocator,
             int longFromBytes) {
@@ -140,9 +140,9 @@ final class FeedPageEncoder {
      * @param ends the watermarks that the page was merged at
      * @param token the text of the reply's token
      */
-    Frames encode(FeedPage page, long[] ends, String token) throws IOException {
+    RespBuffer encode(FeedPage page, long[] ends, String token) throws IOException {
         skipsExpired = page.skipsExpired();
-        Frames out = new Frames(allocator.buffer(0));
+        RespBuffer out = new RespBuffer(allocator.buffer(0));
         try {
             RespWriter reply = new RespWriter(out, version, longFromBytes);
             write(page, ends, token, reply, out.bytes());
@@ -169,7 +169,10 @@ final class FeedPageEncoder {
             }
         }
         int capacity =
-                EventHeader.FIXED_BYTES + token.length() + page.events().size() + (int) eventBytes;
+                FeedEventHeader.FIXED_BYTES
+                        + token.length()
+                        + page.events().size()
+                        + (int) eventBytes;
         for (Map.Entry<SectionKey, Section> section : sections.entrySet()) {
             int id = section.getKey().partitionId();
             section.getValue().read(id, ends[id]);

@@ -1,27 +1,35 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Account;
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.internal.NamedPollers;
-import io.sierra.server.internal.PollerStatus;
-import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.server.consumers.FeedConsumerStatus;
+import io.sierra.server.consumers.NamedFeedConsumers;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** An EFEED without a group. While blocked, it holds only its token. */
-final class FeedPoll extends FeedReply {
-    private final FeedStart start;
+/**
+ * Executes one {@code EFEED} request of a consumer that is not in a group: reads the page of events
+ * after the consumer's resume token, or waits for new events. While it waits, it holds only the
+ * token.
+ */
+final class FeedPoll extends AbstractFeedPoll {
+    private final FeedStartResolver start;
+    private final int[] partitionIds;
+    private final FeedBarrier barrier;
+    private final boolean isLocal;
     private final EventFilter filter;
-    private final NamedPollers pollers;
+    private final NamedFeedConsumers pollers;
 
     /** Null unless the poller has a name. */
-    private final PollerStatus.@Nullable Origin origin;
+    private final FeedConsumerStatus.@Nullable Origin origin;
 
     /** The positions after the events skipped so far; null until the start is resolved. */
     private @Nullable FeedToken token;
@@ -29,14 +37,21 @@ final class FeedPoll extends FeedReply {
     private boolean hasSkippedExpired;
     private int sentEvents;
     private final @Nullable Account account;
-    private final FeedSession.View view;
+    private final FeedReadCache.View view;
     private final boolean hasTakenPage;
-    private PreparedPage prepared;
-    private @Nullable PreparedPage next;
+    private PrefetchedPage prepared;
+    private @Nullable PrefetchedPage next;
 
-    FeedPoll(FeedArguments arguments, Client client) {
+    FeedPoll(FeedArguments arguments, CommandDispatcher client) {
         super(arguments, client);
-        this.start = new FeedStart(arguments, node, session);
+        this.start = new FeedStartResolver(arguments, node, session);
+        this.partitionIds = node.partitionIds();
+        this.isLocal = client.session().readsLocally();
+        // A request from LATEST has passed a barrier before it began.
+        this.barrier =
+                new FeedBarrier(
+                        arguments.startsAtLatest() ? StalenessGuard.NONE : client.stalenessGuard(),
+                        clock);
         this.account = client.access().account();
         this.view = currentView(); // before the filter, which may already reflect a change
         this.filter = arguments.withErasures(client.access().seen(arguments.filter()), client);
@@ -44,11 +59,11 @@ final class FeedPoll extends FeedReply {
         this.origin = arguments.name() == null ? null : originOf(client.connection());
 
         this.prepared = session.takePrepared(view);
-        this.hasTakenPage = !prepared.equals(PreparedPage.NONE);
+        this.hasTakenPage = !prepared.equals(PrefetchedPage.NONE);
     }
 
-    private FeedSession.View currentView() {
-        return new FeedSession.View(
+    private FeedReadCache.View currentView() {
+        return new FeedReadCache.View(
                 arguments.groupFilter(),
                 arguments.filterOptions(),
                 arguments.fields(),
@@ -65,7 +80,7 @@ final class FeedPoll extends FeedReply {
         if (unavailable != null) {
             throw new RefusedException(unavailable);
         }
-        if (awaitsCatchUp(IntStream.range(0, node.partitioning().partitionCount()), mayWait)) {
+        if (awaitsCatchUp(IntStream.of(partitionIds), mayWait)) {
             return Outcome.RETRY_SOON;
         }
         if (token == null) {
@@ -79,23 +94,24 @@ final class FeedPoll extends FeedReply {
                                     arguments.from(), start.token().next(), reader);
             token = start.token();
         }
-        return readPage(token, reader, mayWait);
+        return readPage(token, reader, mayWait, resume);
     }
 
     /** Without one partition, the order would be wrong and the consumer would look caught up. */
     private @Nullable Failure findUnavailablePartition() {
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
-            problem = node.subscriptions().problemOf(id);
-            if (problem == null && !node.leads(id) && node.leaderElsewhere(id) < 0) {
+            problem = isLocal ? node.failureOf(id) : node.subscriptions().problemOf(id);
+            if (problem == null && !isLocal && !node.knowsLeaderOf(id)) {
                 problem = new Failure.NoLeader(id); // its last commits may be unknown here
             }
         }
         return problem;
     }
 
-    private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait)
+    private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait, Runnable resume)
             throws IOException {
+        boolean isCurrent = barrier.hasPassed(partitionIds);
         // A consumer that failed on a first page with events would start again from a later end.
         boolean isStartOnly = arguments.asksForLatestToken();
         long[] ends = isStartOnly ? after.next() : consistentCut(reader);
@@ -104,9 +120,13 @@ final class FeedPoll extends FeedReply {
         }
         FeedMerger merger = newMerger(reader, filter, limit);
         boolean isUsable = hasTakenPage && view.isSameAs(currentView());
-        FeedPage page = merger.merge(after, ends, isUsable ? prepared : PreparedPage.NONE);
-        prepared = PreparedPage.NONE;
+        FeedPage page = merger.merge(after, ends, isUsable ? prepared : PrefetchedPage.NONE);
+        prepared = PrefetchedPage.NONE;
         boolean skipsExpired = hasSkippedExpired || page.skipsExpired();
+        boolean isHeldBack =
+                page.isCaughtUp()
+                        && !isCurrent
+                        && barrier.holdsBack(partitionIds, !page.events().isEmpty(), resume);
         if (page.events().isEmpty()) {
             token = page.token();
             hasSkippedExpired = skipsExpired;
@@ -115,7 +135,11 @@ final class FeedPoll extends FeedReply {
                 return page.isCaughtUp() ? Outcome.WAITING : Outcome.UNFINISHED;
             }
         }
-        FeedPage whole = new FeedPage(page.events(), page.token(), page.isCaughtUp(), skipsExpired);
+        if (isHeldBack) {
+            return Outcome.RETRY_SOON;
+        }
+        boolean isCaughtUp = page.isCaughtUp() && isCurrent;
+        FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
         encode(reader, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
         next = !page.isCaughtUp() && shouldPrepare(reader) ? merger.remainder() : null;
         session.onReply(page.token());
@@ -138,7 +162,7 @@ final class FeedPoll extends FeedReply {
     public void onWaiting() {
         super.onWaiting();
         if (hasTakenPage) {
-            prepared = PreparedPage.NONE;
+            prepared = PrefetchedPage.NONE;
             connection().resumeAfter(session::releaseTaken);
         }
     }
@@ -167,7 +191,7 @@ final class FeedPoll extends FeedReply {
         String name = arguments.name();
         if (name != null && origin != null && token != null) {
             pollers.update(
-                    new PollerStatus(
+                    new FeedConsumerStatus(
                             name,
                             /* group= */ null,
                             origin,

@@ -1,12 +1,12 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.protocol.internal.FeedToken;
-import io.sierra.server.groups.internal.RetriedEvent;
-import io.sierra.server.groups.internal.delivery.InFlightTracker.Snapshot;
-import io.sierra.server.groups.internal.delivery.RedeliveryFilter;
-import io.sierra.server.groups.internal.delivery.RetryOffer;
-import io.sierra.server.groups.internal.delivery.RetryReader;
-import io.sierra.server.groups.internal.delivery.RetryWindow;
+import io.sierra.groups.delivery.InFlightTracker.Snapshot;
+import io.sierra.groups.delivery.NormalDeliveryFilter;
+import io.sierra.groups.delivery.RetryQuota;
+import io.sierra.groups.delivery.RetryReader;
+import io.sierra.groups.delivery.RetryWindow;
+import io.sierra.groups.state.RetriedEvent;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The partitions of a {@link PollingMember} at the time when a poll starts to read a page.
+ * A snapshot of the partitions and positions assigned to a consumer group member, from which one
+ * {@code EFEED GROUP} request reads its events.
  *
  * @param cursor the number of events that the member has delivered
  * @param isBalanced false while partitions are moving between members
@@ -28,7 +29,7 @@ record MemberAssignment(
         long cursor,
         boolean isBalanced,
         boolean startsAfterExpired,
-        RetryOffer retries,
+        RetryQuota retries,
         boolean isRetryTurn) {
     /** Returns the ids of the partitions to read, which exclude the revoked partitions. */
     Set<Integer> partitionIds() {
@@ -62,31 +63,31 @@ record MemberAssignment(
         return filterOf(event.partitionId()).shouldDeliver(event);
     }
 
-    private RedeliveryFilter filterOf(int partitionId) {
+    private NormalDeliveryFilter filterOf(int partitionId) {
         return Objects.requireNonNull(state.reading().get(partitionId));
     }
 
-    RetryOffer.Load loadOf(FeedPage newEvents, boolean hasReleasedEvents) {
+    RetryQuota.Load loadOf(FeedPage newEvents, boolean hasReleasedEvents) {
         if (isRetryTurn || hasReleasedEvents || !newEvents.isCaughtUp()) {
-            return RetryOffer.Load.BACKLOG;
+            return RetryQuota.Load.BACKLOG;
         }
-        return newEvents.events().isEmpty() ? RetryOffer.Load.IDLE : RetryOffer.Load.CAUGHT_UP;
+        return newEvents.events().isEmpty() ? RetryQuota.Load.IDLE : RetryQuota.Load.CAUGHT_UP;
     }
 
     /**
      * Returns the token that acknowledges a page. The token includes the revoked partitions,
      * because the next poll can reach another node before this node has stored their checkpoints.
      */
-    GroupToken tokenOf(FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
-        List<GroupToken.StreamCursor> streams = new ArrayList<>();
+    GroupAckToken tokenOf(FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
+        List<GroupAckToken.StreamCursor> streams = new ArrayList<>();
         state.unstored()
                 .forEach(each ->
                         streams.add(
-                                GroupToken.StreamCursor.of(
+                                GroupAckToken.StreamCursor.of(
                                         each.endingAt(page.token().next()[each.partitionId()]))));
-        batch.skipped().forEach(each -> streams.add(GroupToken.StreamCursor.of(each)));
+        batch.skipped().forEach(each -> streams.add(GroupAckToken.StreamCursor.of(each)));
         for (RetriedEvent event : batch.events()) {
-            GroupToken.StreamCursor next = GroupToken.StreamCursor.of(event.progress());
+            GroupAckToken.StreamCursor next = GroupAckToken.StreamCursor.of(event.progress());
             if (!streams.isEmpty()
                     && streams.getLast().ticket() == next.ticket()
                     && streams.getLast().partitionId() == next.partitionId()) {
@@ -94,18 +95,18 @@ record MemberAssignment(
             }
             streams.add(next);
         }
-        List<GroupToken.Checkpoint> checkpoints = new ArrayList<>();
+        List<GroupAckToken.Checkpoint> checkpoints = new ArrayList<>();
         state.owned()
                 .forEach((id, filter) ->
                         checkpoints.add(
-                                new GroupToken.Checkpoint(
+                                new GroupAckToken.Checkpoint(
                                         id,
                                         page.token().next()[id],
-                                        (int) filter.round(),
+                                        (int) filter.epoch(),
                                         filter.parking(),
                                         page.token().hashes()[id])));
         int window = retries.partitions().isEmpty() ? 0 : RetryWindow.limitAfter(batch.probes());
-        return new GroupToken(
+        return new GroupAckToken(
                 scope,
                 member,
                 state.generation(),
@@ -113,6 +114,6 @@ record MemberAssignment(
                 incarnation,
                 checkpoints,
                 streams,
-                new GroupToken.Pace(window, batch.needsRoom()));
+                new GroupAckToken.Pace(window, batch.needsRoom()));
     }
 }

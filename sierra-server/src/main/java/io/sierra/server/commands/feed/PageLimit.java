@@ -1,6 +1,9 @@
 package io.sierra.server.commands.feed;
 
-/** The maximum size of a page. A page exceeds {@code bytes} only if it has a single event. */
+/**
+ * The maximum number of events and bytes in one {@code EFEED} reply. A reply exceeds {@code bytes}
+ * only if it has a single event.
+ */
 record PageLimit(long events, long bytes) {
     PageLimit withEvents(long count) {
         return new PageLimit(count, bytes);
@@ -8,6 +11,6 @@ record PageLimit(long events, long bytes) {
 
     PageLimit dividedBy(int parts) {
         return new PageLimit(
-                Math.min(events, bytes / EventHeader.FIXED_BYTES) / parts, bytes / parts);
+                Math.min(events, bytes / FeedEventHeader.FIXED_BYTES) / parts, bytes / parts);
     }
 }

@@ -2,20 +2,23 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.SharedThreads;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and encodes the events of one partition in batches, for one page. */
-final class PartitionCursor implements SelectiveVisitor {
+/**
+ * One input of the {@link FeedMerger}: reads, encodes and buffers the next events of one partition,
+ * in batches, for one {@code EFEED} reply.
+ */
+final class PartitionCursor implements FilteringEventVisitor {
     private static final int MIN_BATCH = 2;
     private static final int MAX_BATCH = 1_024;
 
@@ -26,17 +29,17 @@ final class PartitionCursor implements SelectiveVisitor {
     private final long end;
     private final EventReader reader;
     private final EventFilter filter;
-    private final PartitionLookahead lookahead;
+    private final PartitionMergeTimeResolver lookahead;
 
     /** The partition's share of a page, which is the size of the first batch. */
     private final PageLimit share;
 
     private final FeedEventEncoder encoder;
-    private final PageGaps pageGaps;
-    private final SkipBudget skips;
+    private final SequenceGapTracker pageGaps;
+    private final ScanSkipBudget skips;
 
     /** A read that already has an event leaves the page's budget to the reads that have none. */
-    private final SkipBudget readAheadSkips = new SkipBudget(0);
+    private final ScanSkipBudget readAheadSkips = new ScanSkipBudget(0);
 
     private ArrayDeque<Step> buffer = new ArrayDeque<>();
     private long bufferedBytes;
@@ -52,9 +55,9 @@ final class PartitionCursor implements SelectiveVisitor {
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Step(
-            EventHeader header,
+            FeedEventHeader header,
             byte @Nullable [] encoded,
-            PageGaps.@Nullable Range gaps,
+            SequenceGapTracker.@Nullable Range gaps,
             boolean followsSkip) {
         int heapBytes() {
             return STEP_BYTES + (encoded == null ? 0 : encoded.length);
@@ -62,7 +65,7 @@ final class PartitionCursor implements SelectiveVisitor {
     }
 
     // What the read has passed since the last event in the buffer.
-    private PageGaps.@Nullable Range gaps;
+    private SequenceGapTracker.@Nullable Range gaps;
     private boolean hasSkipped;
 
     /** The first sequence that has not been read into the buffer. */
@@ -75,7 +78,7 @@ final class PartitionCursor implements SelectiveVisitor {
     private long position;
 
     /** The last event that the page has passed; null if there is none. */
-    private @Nullable EventHeader last;
+    private @Nullable FeedEventHeader last;
 
     private long sortTime;
 
@@ -87,11 +90,11 @@ final class PartitionCursor implements SelectiveVisitor {
             long end,
             EventReader reader,
             EventFilter filter,
-            PartitionLookahead lookahead,
+            PartitionMergeTimeResolver lookahead,
             PageLimit share,
             FeedEventEncoder encoder,
-            PageGaps pageGaps,
-            SkipBudget skips) {
+            SequenceGapTracker pageGaps,
+            ScanSkipBudget skips) {
         this.skips = skips;
         this.pageGaps = pageGaps;
         this.partitionId = partitionId;
@@ -113,7 +116,7 @@ final class PartitionCursor implements SelectiveVisitor {
         return bufferedBytes;
     }
 
-    @Nullable EventHeader last() {
+    @Nullable FeedEventHeader last() {
         return last;
     }
 
@@ -127,7 +130,7 @@ final class PartitionCursor implements SelectiveVisitor {
      * first {@link #peek}, the time may come from the cache and be too early.
      */
     boolean updateSortTime() throws IOException {
-        EventHeader head =
+        FeedEventHeader head =
                 isSortTimeCached() && !isPaused
                         ? lookahead.cachedHead(position, pageGaps.orderQuery())
                         : null;
@@ -186,7 +189,7 @@ final class PartitionCursor implements SelectiveVisitor {
      */
     boolean passGaps() throws IOException {
         Step head = buffer.peek();
-        PageGaps.Range found = head == null ? gaps : head.gaps();
+        SequenceGapTracker.Range found = head == null ? gaps : head.gaps();
         if (found == null && !isPaused) {
             return false;
         }
@@ -214,7 +217,7 @@ final class PartitionCursor implements SelectiveVisitor {
                     && unread < end
                     && encoder.hasRoom()
                     && reader.isNear(partitionId)) {
-                SharedThreads.call(() -> {
+                ReaderPoolGuard.call(() -> {
                     read(wanted - buffer.size());
                     return null;
                 });
@@ -255,12 +258,12 @@ final class PartitionCursor implements SelectiveVisitor {
 
     /** Only a tombstone in the same partition changes what a read returns for a committed event. */
     private boolean mayHaveTombstonesFrom(long sequence) {
-        PartitionKey key = Erasure.keyOf(partitionId);
+        PartitionKey key = Tombstone.keyOf(partitionId);
         try {
             return sequence < end
-                    && SharedThreads.call(() ->
-                            reader.streamVersion(Erasure.STREAM, key, sequence)
-                                    != reader.streamVersion(Erasure.STREAM, key, end));
+                    && ReaderPoolGuard.call(() ->
+                            reader.streamVersion(Tombstone.STREAM, key, sequence)
+                                    != reader.streamVersion(Tombstone.STREAM, key, end));
         } catch (IOException _) {
             return true;
         }
@@ -272,7 +275,7 @@ final class PartitionCursor implements SelectiveVisitor {
     }
 
     @Override
-    public SkipBudget skipBudget() {
+    public ScanSkipBudget skipBudget() {
         return buffer.isEmpty() ? skips : readAheadSkips;
     }
 
@@ -286,7 +289,9 @@ final class PartitionCursor implements SelectiveVisitor {
 
     private void addGapBefore(long sequence) {
         if (sequence > unread) {
-            gaps = PageGaps.Range.join(gaps, new PageGaps.Range(unread, sequence));
+            gaps =
+                    SequenceGapTracker.Range.join(
+                            gaps, new SequenceGapTracker.Range(unread, sequence));
         }
     }
 
@@ -294,10 +299,10 @@ final class PartitionCursor implements SelectiveVisitor {
     public boolean onEvent(EventView event) {
         boolean isSelected = filter.matches(event);
         byte[] encoded = isSelected ? encoder.tryEncode(event) : null;
-        EventHeader header =
+        FeedEventHeader header =
                 isSelected
-                        ? EventHeader.ofSelected(event, encoder.lastEscapeBytes())
-                        : EventHeader.of(event);
+                        ? FeedEventHeader.ofSelected(event, encoder.lastEscapeBytes())
+                        : FeedEventHeader.of(event);
         addGapBefore(header.sequence());
         Step step = new Step(header, encoded, gaps, hasSkipped);
         buffer.add(step);

@@ -3,31 +3,31 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.groups.GroupException;
+import io.sierra.groups.GroupManager;
+import io.sierra.groups.delivery.AbstractGroupMember;
+import io.sierra.groups.delivery.InFlightTracker;
+import io.sierra.groups.delivery.InFlightTracker.GroupInstruction;
+import io.sierra.groups.delivery.InFlightTracker.Snapshot;
+import io.sierra.groups.delivery.RetryReader;
+import io.sierra.groups.delivery.RetryWindow;
+import io.sierra.groups.state.ConsumerGroup;
+import io.sierra.groups.state.FailedStream;
+import io.sierra.groups.state.FilterOptions;
+import io.sierra.groups.state.GroupPartitionState;
+import io.sierra.groups.state.PartitionAck;
+import io.sierra.groups.state.PollingGroupMember;
+import io.sierra.groups.state.RejectedPage;
+import io.sierra.groups.state.Rejection;
+import io.sierra.groups.state.StreamHoldRequest;
+import io.sierra.groups.state.UnacknowledgedEvents;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.Words;
+import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.groups.GroupException;
-import io.sierra.server.groups.Groups;
-import io.sierra.server.groups.Unacknowledged;
-import io.sierra.server.groups.internal.ConsumerGroup;
-import io.sierra.server.groups.internal.FailedStream;
-import io.sierra.server.groups.internal.FilterOptions;
-import io.sierra.server.groups.internal.NamedMember;
-import io.sierra.server.groups.internal.PartitionState;
-import io.sierra.server.groups.internal.Receipt;
-import io.sierra.server.groups.internal.RejectedPage;
-import io.sierra.server.groups.internal.Rejection;
-import io.sierra.server.groups.internal.StreamHolds;
-import io.sierra.server.groups.internal.delivery.InFlightTracker;
-import io.sierra.server.groups.internal.delivery.InFlightTracker.GroupInstruction;
-import io.sierra.server.groups.internal.delivery.InFlightTracker.Snapshot;
-import io.sierra.server.groups.internal.delivery.RetryReader;
-import io.sierra.server.groups.internal.delivery.RetryWindow;
-import io.sierra.server.groups.internal.delivery.TrackedMember;
-import io.sierra.server.internal.PollerRegistry;
-import io.sierra.server.internal.PollerRegistry.MemberKey;
-import io.sierra.server.internal.PollerStatus;
+import io.sierra.server.consumers.FeedConsumerRegistry;
+import io.sierra.server.consumers.FeedConsumerRegistry.MemberKey;
+import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
@@ -45,16 +45,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One membership of an {@code EFEED GROUP} consumer. It has at most one poll and one unacknowledged
- * page. A poll that cannot continue the membership starts another one, which takes over the
- * partitions. The group thus treats a missing acknowledgement like the disconnection of a
- * subscriber.
+ * Represents a consumer that belongs to a group by polling with {@code EFEED GROUP}, and keeps its
+ * state between polls. It has at most one poll and one unacknowledged page. A poll that cannot
+ * continue the membership starts a new one, which takes over the partitions, so a missing
+ * acknowledgement acts like the disconnection of a subscriber.
  *
  * <p>Polls and the group's thread share this object under its lock. Nothing blocks under the lock.
  */
-final class PollingMember extends TrackedMember implements NamedMember, PollerRegistry.GroupPoller {
+final class PollingMember extends AbstractGroupMember
+        implements PollingGroupMember, FeedConsumerRegistry.GroupPoller {
     /** A poll's claim on a member. {@code resume} makes the poll read again. */
-    record Poller(PollerStatus.Origin origin, Runnable resume) {}
+    record Poller(FeedConsumerStatus.Origin origin, Runnable resume) {}
 
     /** The heap of a hold with the longest stream id. */
     private static final long HOLD_BYTES = 640;
@@ -63,16 +64,16 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     private final MemberKey key;
     private final UUID id;
-    private final PollerRegistry registry;
+    private final FeedConsumerRegistry registry;
     private final Node node;
     private final Start from;
     private final int initialMaxDeliveries;
     private final FilterOptions filterOptions;
     private final long maxPageEvents;
-    private final ReadProblems readProblems = new ReadProblems(clock::nanoTime);
+    private final PartitionReadFailures readProblems = new PartitionReadFailures(clock::nanoTime);
 
     /** The token of the joining poll. Confined to the group's thread. */
-    private @Nullable GroupToken inherited;
+    private @Nullable GroupAckToken inherited;
 
     /** The rejections of the joining poll, until the join is stored. */
     private List<Rejection> rejections;
@@ -109,8 +110,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     PollingMember(
             FeedArguments arguments,
             Poller poller,
-            Groups groups,
-            PollerRegistry registry,
+            GroupManager groups,
+            FeedConsumerRegistry registry,
             PageLimit limit) {
         super(
                 Objects.requireNonNull(arguments.member()).group(),
@@ -120,20 +121,19 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.key = Objects.requireNonNull(arguments.member());
         this.id =
                 new UUID(
-                        NamedMember.idPrefixOf(key.consumer()),
+                        PollingGroupMember.idPrefixOf(key.consumer()),
                         UUID.randomUUID().getLeastSignificantBits());
         this.registry = registry;
         this.node = groups.node();
         this.from = arguments.from();
         this.initialMaxDeliveries = arguments.maxDeliveries();
         this.filterOptions = arguments.filterOptions();
-        this.maxPageEvents = limit.bytes() / EventHeader.FIXED_BYTES;
+        this.maxPageEvents = limit.bytes() / FeedEventHeader.FIXED_BYTES;
         this.inherited = arguments.ack();
         this.rejections = arguments.rejections();
         this.poller = poller;
         hold(arguments.holds());
         if (inherited != null && inherited.pace().window() > 0) {
-            // Release 0.7.0 can pass on a window that earlier pages have grown.
             retryLimit = RetryWindow.limitAfter(inherited.streams().size());
             isRetryTurn = inherited.pace().isRetryTurn();
         }
@@ -141,12 +141,12 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     // ---- Called by polls
 
-    ReadProblems readProblems() {
+    PartitionReadFailures readProblems() {
         return readProblems;
     }
 
     /** Replaces the holds. Must precede the acknowledgement, which frees revoked partitions. */
-    void hold(StreamHolds holds) {
+    void hold(StreamHoldRequest holds) {
         var _ = tracker.apply(new GroupInstruction.Hold(holds));
     }
 
@@ -155,7 +155,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
      * poll needs a new member: a page is unacknowledged, the page's partitions have moved, or the
      * consumer has had another member since, or has restarted during a hold.
      */
-    synchronized boolean tryAttach(Poller next, @Nullable GroupToken ack, StreamHolds holds) {
+    synchronized boolean tryAttach(
+            Poller next, @Nullable GroupAckToken ack, StreamHoldRequest holds) {
         if (hasEnded || (ack != null && !ack.member().equals(id))) {
             return false;
         }
@@ -193,13 +194,14 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
      *
      * @throws RefusedException if that page lacks a rejected event
      */
-    synchronized @Nullable RejectedPage reject(List<Rejection> rejected, @Nullable GroupToken ack) {
+    synchronized @Nullable RejectedPage reject(
+            List<Rejection> rejected, @Nullable GroupAckToken ack) {
         try {
             return ack != null && ack.member().equals(id) && ack.cursor() == cursor
                     ? tracker.reject(rejected)
                     : null;
         } catch (IllegalArgumentException e) {
-            throw Words.invalidArgument(String.valueOf(e.getMessage()));
+            throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
         }
     }
 
@@ -232,7 +234,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
             MemberAssignment read,
             FeedPage page,
             RetryReader.Batch retries,
-            Unacknowledged.@Nullable Event only) {
+            UnacknowledgedEvents.@Nullable Event only) {
         requireAttached(caller);
         if (tracker.snapshot().assignment() != read.state().assignment()) {
             return false;
@@ -280,11 +282,12 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
-    public synchronized PollerStatus status() {
+    public synchronized FeedConsumerStatus status() {
         Snapshot state = tracker.snapshot();
         long[] next = new long[node.partitioning().partitionCount()];
-        Arrays.setAll(next, each -> state.positions().getOrDefault(each, PollerStatus.NOT_OWNED));
-        return new PollerStatus(
+        Arrays.setAll(
+                next, each -> state.positions().getOrDefault(each, FeedConsumerStatus.NOT_OWNED));
+        return new FeedConsumerStatus(
                 key.consumer(),
                 key.group(),
                 poller.origin(),
@@ -332,16 +335,16 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                         group.filter().names().stream().map(name -> name.getBytes(UTF_8)).toList(),
                         group.filter().prefixes(),
                         options.hasErasures());
-        GroupToken token = inherited;
+        GroupAckToken token = inherited;
         return token != null
                         && token.generation() == group.generation()
-                        && token.scope() == GroupToken.scopeOf(key, filterHash)
+                        && token.scope() == GroupAckToken.scopeOf(key, filterHash)
                 ? token
                 : null;
     }
 
     @Override
-    public StreamHolds holds() {
+    public StreamHoldRequest holds() {
         return tracker.snapshot().holds();
     }
 
@@ -361,13 +364,13 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
-    public List<Receipt> receipts(long generation) {
+    public List<PartitionAck> receipts(long generation) {
         Snapshot state = tracker.snapshot();
-        List<Receipt> receipts = new ArrayList<>();
+        List<PartitionAck> receipts = new ArrayList<>();
         state.owned()
                 .forEach((each, filter) ->
                         receipts.add(
-                                new Receipt(
+                                new PartitionAck(
                                         each,
                                         state.positions().getOrDefault(each, 0L),
                                         filter.parking())));
@@ -384,9 +387,11 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     /** Also skips the events that a late acknowledgement of another consumer has covered. */
     @Override
-    public void assignWithFailures(
-            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> states) {
-        super.assignWithFailures(partitions, generation, states);
+    public void assign(
+            SortedMap<Integer, Long> partitions,
+            long generation,
+            List<GroupPartitionState> states) {
+        super.assign(partitions, generation, states);
         for (int each : tracker.snapshot().reading().keySet()) {
             tracker.onRead(each, partitions.getOrDefault(each, 0L));
         }
@@ -424,7 +429,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         return isPolling || tracker.snapshot().isExtended() ? clock.nanoTime() : lastPollNanos;
     }
 
-    /** An extension counts as activity, which prevents a timeout but not the report of a hang. */
+    /** An extension counts as activity, which prevents a timeout but not the report of a stall. */
     @Override
     public @Nullable Wait currentWait() {
         Snapshot state = tracker.snapshot();

@@ -1,27 +1,30 @@
 package io.sierra.server.commands.feed;
 
-import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
-import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
+import static io.sierra.storage.read.EventFieldCopier.partitionKeyOf;
+import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.server.access.User;
-import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.IndexQuery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the tombstones of the streams with a prefix to another filter. Not thread-safe. */
+/**
+ * The event filter for {@code EFEED … ERASURES}. Besides the events that another filter matches, it
+ * passes the tombstones that record erasures and trims in the selected streams. Not thread-safe.
+ */
 final class TombstoneIncludingFilter implements EventFilter {
     private static final List<byte[]> NAMES =
-            List.of(Erasure.EVENT_NAME.getBytes(UTF_8), Expiry.Trim.EVENT_NAME.getBytes(UTF_8));
+            List.of(Tombstone.EVENT_NAME.getBytes(UTF_8), Expiry.Trim.EVENT_NAME.getBytes(UTF_8));
 
-    private final EventFilter tombstones = EventMatcher.of(NAMES, Erasure.STREAM.utf8());
+    private final EventFilter tombstones = EventFilterFactory.of(NAMES, Tombstone.STREAM.utf8());
     private final EventFilter events;
     private final StreamPrefixes prefixes;
 
@@ -37,7 +40,7 @@ final class TombstoneIncludingFilter implements EventFilter {
 
     @Override
     public boolean matches(EventView event) {
-        Erasure erasure = isTombstone(event) ? tombstoneOf(event) : null;
+        Tombstone erasure = isTombstone(event) ? tombstoneOf(event) : null;
         return events.matches(event)
                 || (erasure != null && prefixes.match(erasure.streamId().toString()));
     }
@@ -49,8 +52,8 @@ final class TombstoneIncludingFilter implements EventFilter {
 
     /** Returns false for a client's event that only resembles a tombstone. */
     private boolean isTombstone(EventView event) {
-        return event.streamIdLengthBytes() == Erasure.STREAM.lengthBytes()
+        return event.streamIdLengthBytes() == Tombstone.STREAM.lengthBytes()
                 && tombstones.matches(event)
-                && Erasure.keyOf(event.partitionId()).equals(partitionKeyOf(event));
+                && Tombstone.keyOf(event.partitionId()).equals(partitionKeyOf(event));
     }
 }

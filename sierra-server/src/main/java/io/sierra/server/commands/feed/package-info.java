@@ -1,7 +1,11 @@
 /**
- * Implements {@code EFEED}, which reads all partitions in time order from one resume token. Start
- * with {@link FeedPoll}, which verifies the token, lets {@link FeedMerger} choose the events of a
- * page, and lets {@link FeedPageEncoder} encode them.
+ * Implements {@code EFEED}, with which a consumer reads the feed: the events of all partitions,
+ * merged by time. Each reply is a page of events with a token from which the next request resumes.
+ * Consumers can also divide the partitions as a consumer group.
+ *
+ * <p>Start with {@code FeedPoll}, which verifies the token, has {@code FeedMerger} choose the
+ * events, and has {@code FeedPageEncoder} encode them. {@code ConsumerGroupFeedPoll} is its
+ * counterpart for groups.
  */
 @NullMarked
 package io.sierra.server.commands.feed;

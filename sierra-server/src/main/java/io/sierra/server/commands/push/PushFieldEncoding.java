@@ -4,7 +4,10 @@ import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 
-/** The push kinds and position encoding that several push formats share. */
+/**
+ * Encodes the parts that several formats of subscription messages share: the message types, and the
+ * map of a subscriber's positions.
+ */
 final class PushFieldEncoding {
     static final ReplyKey CAUGHTUP = ReplyKey.of("caughtup");
     static final ReplyKey HEARTBEAT = ReplyKey.of("heartbeat");

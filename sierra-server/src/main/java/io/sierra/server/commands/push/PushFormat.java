@@ -33,17 +33,17 @@ public interface PushFormat {
     static PushFormat of(SubscriptionOptions options) {
         String kind = options.pushKind();
         return kind == null
-                ? new NativePushFormat(options.json())
-                : new FlatPushFormat(kind, options.json());
+                ? new DefaultPushFormat(options.json())
+                : new CompatibilityPushFormat(kind, options.json());
     }
 
     /** Returns the format for SUBSCRIBE, which sends messages on {@code channel}. */
     static PushFormat ofChannel(byte[] channel) {
-        return ChannelPushFormat.ofChannel(channel);
+        return PubSubPushFormat.ofChannel(channel);
     }
 
     /** Returns the format for PSUBSCRIBE. {@code channel} names the channel of each event. */
-    static PushFormat ofPattern(byte[] pattern, EventChannel channel) {
-        return ChannelPushFormat.ofPattern(pattern, channel);
+    static PushFormat ofPattern(byte[] pattern, ChannelNameWriter channel) {
+        return PubSubPushFormat.ofPattern(pattern, channel);
     }
 }

@@ -1,34 +1,38 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.protocol.internal.Excerpt;
-import io.sierra.server.access.Access;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.access.AccessControl;
 import io.sierra.server.access.Account;
-import io.sierra.server.access.RuleException;
+import io.sierra.server.access.AclRuleException;
 import io.sierra.server.access.User;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** {@code ACL WHOAMI|CAT|GENPASS|LIST|USERS|GETUSER|SETUSER|DELUSER|LOAD|SAVE}, as in Redis. */
-public final class AclCommand extends ImmediateCommand {
+final class AclCommand extends EventLoopCommand {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final int MAX_PASSWORD_BITS = 4096;
     private static final int BITS_PER_DIGIT = 4;
 
     /** Hides the command from the slow log, because it may contain passwords. */
     @Override
-    public int shownElements(Arguments request) {
-        return 0;
+    public boolean isLoggedIfSlow() {
+        return false;
+    }
+
+    @Override
+    public boolean readsUsers(Arguments request) {
+        return request.is(1, "LIST") || request.is(1, "USERS") || request.is(1, "GETUSER");
     }
 
     @Override
@@ -37,19 +41,18 @@ public final class AclCommand extends ImmediateCommand {
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
-        Access access = client.frontEnd().access();
+    protected void answer(Arguments request, CommandDispatcher client) {
+        AccessControl access = client.frontEnd().access();
         RespWriter out = client.reply();
         switch (request.upperCaseText(1)) {
             case "WHOAMI" -> out.bulk(client.access().userName());
             case "CAT" -> categories(request, access, out);
             case "GENPASS" -> generatePassword(request, out);
             case "LIST" ->
-                    strings(
-                            access.accounts().all().stream().map(a -> a.user().line()).toList(),
-                            out);
+                    out.bulkArray(
+                            access.accounts().all().stream().map(a -> a.user().line()).toList());
             case "USERS" ->
-                    strings(access.accounts().all().stream().map(Account::name).toList(), out);
+                    out.bulkArray(access.accounts().all().stream().map(Account::name).toList());
             case "GETUSER" -> describe(access.accounts().find(request.text(2)), out);
             case "SETUSER" ->
                     runBlocking(
@@ -83,17 +86,17 @@ public final class AclCommand extends ImmediateCommand {
         }
     }
 
-    private static void categories(Arguments request, Access access, RespWriter out) {
+    private static void categories(Arguments request, AccessControl access, RespWriter out) {
         if (request.count() == 2) {
-            strings(access.commands().categories(), out);
+            out.bulkArray(access.commands().categories());
             return;
         }
         Set<String> commands = access.commands().inCategory(request.text(2));
         if (commands == null) {
             throw new RefusedException(
-                    "ERR Unknown category '" + Excerpt.of(request.bytes(2)) + "'");
+                    "ERR Unknown category '" + TextExcerpt.of(request.bytes(2)) + "'");
         }
-        strings(commands, out);
+        out.bulkArray(commands);
     }
 
     private static void generatePassword(Arguments request, RespWriter out) {
@@ -111,11 +114,6 @@ public final class AclCommand extends ImmediateCommand {
         out.bulk(HexFormat.of().formatHex(random).substring(0, digits));
     }
 
-    private static void strings(Collection<String> texts, RespWriter out) {
-        out.arrayHeader(texts.size());
-        texts.forEach(out::bulk);
-    }
-
     private static void describe(@Nullable Account account, RespWriter out) {
         if (account == null) {
             out.nullValue();
@@ -131,7 +129,7 @@ public final class AclCommand extends ImmediateCommand {
         out.setHeader(flags.size());
         flags.forEach(out::bulk);
         out.bulk("passwords");
-        strings(user.passwordTexts(), out);
+        out.bulkArray(user.passwordTexts());
         out.bulk("commands");
         out.bulk(user.commandText());
         out.bulk("keys");
@@ -150,7 +148,7 @@ public final class AclCommand extends ImmediateCommand {
         return rules;
     }
 
-    private static int delete(Arguments request, Access access) throws RuleException {
+    private static int delete(Arguments request, AccessControl access) throws AclRuleException {
         int deleted = 0;
         for (int i = 2; i < request.count(); i++) {
             deleted += access.delete(request.text(i)) ? 1 : 0;
@@ -160,16 +158,16 @@ public final class AclCommand extends ImmediateCommand {
 
     /** Changes users and returns the continuation that writes the reply. */
     private interface UserUpdate {
-        Runnable run() throws RuleException, IOException;
+        Runnable run() throws AclRuleException, IOException;
     }
 
     /** Runs a change off the event loop, because it blocks on hashing, disks and other nodes. */
-    private static void runBlocking(Client client, UserUpdate change) {
+    private static void runBlocking(CommandDispatcher client, UserUpdate change) {
         client.async()
                 .beginBlocking(() -> {
                     try {
                         return change.run();
-                    } catch (RuleException | IOException | RuntimeException e) {
+                    } catch (AclRuleException | IOException | RuntimeException e) {
                         String text = String.valueOf(e.getMessage());
                         String error = text.startsWith("OOM ") ? text : "ERR " + text;
                         return () -> client.connection().replyError(error);

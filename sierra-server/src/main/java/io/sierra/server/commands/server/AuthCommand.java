@@ -1,35 +1,35 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.server.access.User;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.Words;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
 /** {@code AUTH [user] password}: logs the client in. */
-public final class AuthCommand extends ImmediateCommand {
+final class AuthCommand extends EventLoopCommand {
     private static final String NO_PASSWORD =
             "ERR AUTH <password> called without any password configured for the default user. Are"
                     + " you sure your configuration is correct?";
 
     /** Hides the command from the slow log, because it contains a password. */
     @Override
-    public int shownElements(Arguments request) {
-        return 0;
+    public boolean isLoggedIfSlow() {
+        return false;
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         boolean isOpen = client.frontEnd().access().accounts().everybody().user().isOpen();
         if (request.count() == 2 && isOpen) {
             throw new RefusedException(
                     client.access().account() == null ? client.access().noLogin() : NO_PASSWORD);
         }
         if (request.count() > 3) {
-            throw Words.wrongCount("auth");
+            throw ArgumentCursor.wrongCount("auth");
         }
         String user = request.count() == 2 ? User.DEFAULT : request.text(1);
-        LoginFlow.of(client, user, request.bytes(request.count() - 1), client::replyOk);
+        ClientAuthenticator.of(client, user, request.bytes(request.count() - 1), client::replyOk);
     }
 }

@@ -1,12 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.protocol.internal.Excerpt;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.follow.ClientSubscription;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.subscriptions.ClientSubscription;
+import io.sierra.server.commands.subscriptions.SubscriptionRegistry;
 import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.connection.ClientSession;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.connection.Session;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.resp.Arguments;
 import java.util.Comparator;
@@ -17,13 +18,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code CLIENT SETNAME|GETNAME|ID|SETINFO|INFO|LIST|KILL|NO-EVICT|NO-TOUCH}. */
-public final class ClientCommand extends ImmediateCommand {
+/**
+ * Inspects, names and closes client connections, as in Redis: {@code CLIENT
+ * SETNAME|GETNAME|ID|SETINFO|INFO|LIST|KILL|NO-EVICT|NO-TOUCH}.
+ */
+final class ClientCommand extends EventLoopCommand {
     /** Limited because CLIENT LIST returns the names of all clients in one reply. */
     private static final int MAX_NAME_LENGTH = 1024;
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         switch (request.upperCaseText(1)) {
             case "SETNAME" -> {
                 requireName(request.text(2));
@@ -69,7 +73,7 @@ public final class ClientCommand extends ImmediateCommand {
         }
     }
 
-    private static void getName(Client client) {
+    private static void getName(CommandDispatcher client) {
         String name = client.session().name();
         if (name.isEmpty()) {
             client.reply().nullValue();
@@ -78,12 +82,12 @@ public final class ClientCommand extends ImmediateCommand {
         }
     }
 
-    private static void setInfo(Arguments request, Client client) {
+    private static void setInfo(Arguments request, CommandDispatcher client) {
         String value = request.text(3);
         boolean isName = request.is(2, "LIB-NAME");
         if (!isName && !request.is(2, "LIB-VER")) {
             throw new RefusedException(
-                    "ERR Unrecognized option '" + Excerpt.of(request.bytes(2)) + "'");
+                    "ERR Unrecognized option '" + TextExcerpt.of(request.bytes(2)) + "'");
         }
         requireWord(isName ? "lib-name" : "lib-ver", value);
         if (isName) {
@@ -94,7 +98,7 @@ public final class ClientCommand extends ImmediateCommand {
         client.replyOk();
     }
 
-    private static void list(Arguments request, Client client) {
+    private static void list(Arguments request, CommandDispatcher client) {
         ClientFilter filter = filterOf(request, client);
         Map<ClientConnection, LongSummaryStatistics> subscriptions =
                 subscriptionsOf(_ -> true, client);
@@ -108,7 +112,7 @@ public final class ClientCommand extends ImmediateCommand {
                                 .collect(Collectors.joining()));
     }
 
-    private static ClientFilter filterOf(Arguments request, Client client) {
+    private static ClientFilter filterOf(Arguments request, CommandDispatcher client) {
         ClientFilter filter = new ClientFilter(request, client.frontEnd().access().accounts());
         String problem = filter.problem();
         if (problem != null) {
@@ -118,7 +122,7 @@ public final class ClientCommand extends ImmediateCommand {
     }
 
     /** {@code KILL <ip:port>}, or {@code KILL <option> <value> …}, which returns a count. */
-    private static void kill(Arguments request, Client client) {
+    private static void kill(Arguments request, CommandDispatcher client) {
         if (request.count() == 3) {
             killByAddress(request.text(2), client);
             return;
@@ -133,7 +137,7 @@ public final class ClientCommand extends ImmediateCommand {
         killed.forEach(target -> end(target, client));
     }
 
-    private static void killByAddress(String address, Client client) {
+    private static void killByAddress(String address, CommandDispatcher client) {
         ClientConnection found =
                 client.frontEnd().connections().values().stream()
                         .filter(target ->
@@ -145,7 +149,7 @@ public final class ClientCommand extends ImmediateCommand {
     }
 
     /** Closes a connection. A client that kills itself still gets the reply. */
-    private static void end(ClientConnection target, Client client) {
+    private static void end(ClientConnection target, CommandDispatcher client) {
         if (target == client.connection()) {
             target.closeAfterReplies();
         } else {
@@ -153,14 +157,16 @@ public final class ClientCommand extends ImmediateCommand {
         }
     }
 
-    private static Stream<ClientConnection> matching(ClientFilter filter, Client client) {
+    private static Stream<ClientConnection> matching(
+            ClientFilter filter, CommandDispatcher client) {
         return client.frontEnd().connections().values().stream().filter(filter::matches);
     }
 
     /** Returns each connection's number of subscriptions (count) and of events sent (sum). */
     private static Map<ClientConnection, LongSummaryStatistics> subscriptionsOf(
-            Predicate<ClientConnection> isWanted, Client client) {
-        return client.commands().subscriptions().values().stream()
+            Predicate<ClientConnection> isWanted, CommandDispatcher client) {
+        return SubscriptionRegistry.of(client)
+                .all()
                 .filter(subscription -> isWanted.test(subscription.connection()))
                 .collect(
                         Collectors.groupingBy(
@@ -172,7 +178,7 @@ public final class ClientCommand extends ImmediateCommand {
             ClientConnection client,
             Map<ClientConnection, LongSummaryStatistics> subscriptions,
             ServerMetrics metrics) {
-        Session session = client.session();
+        ClientSession session = client.session();
         String flags =
                 (session.listens() ? "P" : "") + (metrics.isBlocked(session.id()) ? "b" : "");
         LongSummaryStatistics sent =

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.protocol.internal.Excerpt;
-import io.sierra.server.access.Accounts;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.access.AccountRegistry;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
 import java.util.ArrayList;
@@ -21,12 +21,12 @@ final class ClientFilter {
     private static final String SYNTAX = "ERR syntax error";
 
     private final Arguments request;
-    private final Accounts accounts;
+    private final AccountRegistry accounts;
     private final List<Predicate<ClientConnection>> conditions = new ArrayList<>();
     private @Nullable Boolean skipsMe;
     private @Nullable String problem;
 
-    ClientFilter(Arguments request, Accounts accounts) {
+    ClientFilter(Arguments request, AccountRegistry accounts) {
         this.request = request;
         this.accounts = accounts;
         int next = 2;
@@ -90,13 +90,13 @@ final class ClientFilter {
             case "normal" -> conditions.add(client -> !client.session().listens());
             case "pubsub" -> conditions.add(client -> client.session().listens());
             case "master", "replica", "slave" -> conditions.add(_ -> false);
-            default -> reject("ERR Unknown client type '" + Excerpt.of(type) + "'");
+            default -> reject("ERR Unknown client type '" + TextExcerpt.of(type) + "'");
         }
     }
 
     private void takeUser(String name) {
         if (accounts.find(name) == null) {
-            reject("ERR No such user '" + Excerpt.of(name) + "'");
+            reject("ERR No such user '" + TextExcerpt.of(name) + "'");
         }
         conditions.add(client -> client.access().userName().equals(name));
     }

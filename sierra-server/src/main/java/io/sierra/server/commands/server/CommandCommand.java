@@ -1,22 +1,22 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.CommandEntry;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.internal.CommandReplies;
+import io.sierra.server.commands.CommandMetadataReplies;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import java.util.ArrayList;
 import java.util.List;
 
 /** {@code COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS]}: metadata for shell completion and help. */
-public final class CommandCommand extends ImmediateCommand {
+final class CommandCommand extends EventLoopCommand {
     /** Bounds the reply, which takes a few KB for each name, even for a repeated name. */
     private static final int MAX_NAMES = 1000;
 
     @Override
-    protected void answer(Arguments request, Client client) {
-        CommandReplies replies = new CommandReplies(client.commands().table());
+    protected void answer(Arguments request, CommandDispatcher client) {
+        CommandMetadataReplies replies = new CommandMetadataReplies(client.commands().table());
         if (request.count() == 1) {
             replies.commands(client.reply());
             return;
@@ -31,7 +31,7 @@ public final class CommandCommand extends ImmediateCommand {
         }
     }
 
-    private static void getKeys(Arguments inner, Client client) {
+    private static void getKeys(Arguments inner, CommandDispatcher client) {
         CommandEntry command = client.commands().find(inner.bytes(0));
         if (command == null) {
             throw new RefusedException("ERR Invalid command specified");

@@ -1,10 +1,10 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.protocol.internal.Excerpt;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.internal.GlobArguments;
-import io.sierra.server.connection.FrontEnd;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.GlobArgumentParser;
+import io.sierra.server.connection.ConnectionServices;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.info.SlowLog;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * {@code CONFIG GET|SET|RESETSTAT}. GET returns the server's settings, and the few Redis settings
  * that libraries and tools query. SET changes only the slow log's settings, until the next restart.
  */
-public final class ConfigCommand extends ImmediateCommand {
+final class ConfigCommand extends EventLoopCommand {
     private static final String SLOWER_THAN = "slowlog-log-slower-than";
     private static final String MAX_LENGTH = "slowlog-max-len";
     private static final Map<String, String> REDIS_NAMES =
@@ -29,7 +29,7 @@ public final class ConfigCommand extends ImmediateCommand {
     private static final long MAX_MICROS = TimeUnit.DAYS.toMicros(1);
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         switch (request.upperCaseText(1)) {
             case "GET" -> get(request, client);
             case "SET" -> set(request, client);
@@ -41,13 +41,13 @@ public final class ConfigCommand extends ImmediateCommand {
         }
     }
 
-    private static void get(Arguments request, Client client) {
+    private static void get(Arguments request, CommandDispatcher client) {
         Map<String, String> found = new LinkedHashMap<>();
         long length = 0;
         for (int i = 2; i < request.count(); i++) {
             String text = request.text(i);
             length += Math.max(1, text.length());
-            GlobArguments.requireLength(length);
+            GlobArgumentParser.requireLength(length);
             GlobPattern pattern = GlobPattern.of(text.toLowerCase(Locale.ROOT));
             settings(client)
                     .forEach((name, value) -> {
@@ -65,7 +65,7 @@ public final class ConfigCommand extends ImmediateCommand {
     }
 
     /** Applies all settings in the request, or none if any is invalid. */
-    private static void set(Arguments request, Client client) {
+    private static void set(Arguments request, CommandDispatcher client) {
         Map<String, Long> values = new LinkedHashMap<>();
         for (int i = 2; i < request.count(); i += 2) {
             String key = request.text(i).toLowerCase(Locale.ROOT);
@@ -76,7 +76,7 @@ public final class ConfigCommand extends ImmediateCommand {
                         "ERR CONFIG SET failed (possibly related to argument '%s') - can't set immutable config: change the configuration and restart the server"
                                 .formatted(request.text(i)));
             }
-            String problem = problemWith(name, value, Excerpt.of(request.bytes(i)));
+            String problem = problemWith(name, value, TextExcerpt.of(request.bytes(i)));
             if (problem != null) {
                 throw new RefusedException(problem);
             }
@@ -102,19 +102,6 @@ public final class ConfigCommand extends ImmediateCommand {
                         .formatted(asWritten, min, max);
     }
 
-    /** Hides values from the slow log from the first unknown setting on; it may be a password. */
-    @Override
-    public int shownElements(Arguments request) {
-        if (!request.is(1, "SET")) {
-            return request.is(1, "GET") ? request.count() : 2;
-        }
-        int count = 3;
-        while (count < request.count() && isSetting(request.text(count - 1))) {
-            count += 2;
-        }
-        return count;
-    }
-
     private static boolean isSetting(String name) {
         return name.equalsIgnoreCase(SLOWER_THAN) || name.equalsIgnoreCase(MAX_LENGTH);
     }
@@ -127,21 +114,23 @@ public final class ConfigCommand extends ImmediateCommand {
         }
     }
 
-    private static Map<String, String> settings(Client client) {
-        FrontEnd frontEnd = client.frontEnd();
+    private static Map<String, String> settings(CommandDispatcher client) {
+        ConnectionServices frontEnd = client.frontEnd();
         FrontEndOptions options = frontEnd.options();
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("databases", "1");
-        settings.put("maxclients", Integer.toString(options.maxConnections()));
+        settings.put("maxclients", Integer.toString(options.listener().maxConnections()));
         settings.put("timeout", "0");
-        settings.put("tcp-keepalive", Integer.toString(options.keepaliveSeconds()));
+        settings.put("tcp-keepalive", Integer.toString(options.listener().keepaliveSeconds()));
         settings.put("save", "");
         settings.put("appendonly", "yes");
         settings.put("maxmemory", "0");
         settings.put("slave-read-only", "yes");
         settings.put("replica-read-only", "yes");
         settings.put("port", Integer.toString(client.commands().facts().tcpPort().getAsInt()));
-        settings.put("proto-max-bulk-len", Integer.toString(options.respLimits().maxBulkBytes()));
+        settings.put(
+                "proto-max-bulk-len",
+                Integer.toString(options.requests().respLimits().maxBulkBytes()));
         settings.put(SLOWER_THAN, Long.toString(frontEnd.slowLog().slowerThanMicros()));
         settings.put(MAX_LENGTH, Integer.toString(frontEnd.slowLog().maxLength()));
         settings.putAll(client.commands().settings().byKey());

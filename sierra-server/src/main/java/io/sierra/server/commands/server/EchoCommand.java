@@ -1,13 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 
 /** {@code ECHO <text>}: returns the text. */
-public final class EchoCommand extends ImmediateCommand {
+final class EchoCommand extends EventLoopCommand {
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         client.reply().bulk(request.bytes(1));
     }
 }

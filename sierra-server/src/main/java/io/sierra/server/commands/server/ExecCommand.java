@@ -1,20 +1,20 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Transaction;
-import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
 /** {@code EXEC}: executes the commands queued since MULTI. */
-public final class ExecCommand implements ServerCommand {
+final class ExecCommand implements ServerCommand {
     @Override
     public boolean isNeverQueued() {
         return true;
     }
 
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         words.requireCount();
         Transaction transaction = client.transaction();
         return new Request.Now(transaction::execute, transaction::mustWait);

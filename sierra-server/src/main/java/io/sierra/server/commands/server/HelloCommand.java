@@ -1,14 +1,14 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
-import io.sierra.protocol.internal.Excerpt;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.follow.ClientChannels;
-import io.sierra.server.commands.follow.ClientSubscriptions;
+import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.subscriptions.ClientPubSubSubscriptions;
+import io.sierra.server.commands.subscriptions.ClientSubscriptionManager;
+import io.sierra.server.connection.ClientSession;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.connection.Session;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespVersion;
@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A rejected HELLO changes nothing. */
-public final class HelloCommand extends ImmediateCommand {
+final class HelloCommand extends EventLoopCommand {
     @Override
     public String insteadInTransaction() {
         return ""; // HELLO could change the protocol in the middle of EXEC's reply
@@ -25,12 +25,12 @@ public final class HelloCommand extends ImmediateCommand {
 
     /** Hides the command from the slow log, because it may contain a password. */
     @Override
-    public int shownElements(Arguments request) {
-        return 0;
+    public boolean isLoggedIfSlow() {
+        return false;
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         if (request.count() == 1) {
             requireLogin(client);
             writeReply(client);
@@ -49,11 +49,14 @@ public final class HelloCommand extends ImmediateCommand {
                 ClientCommand.requireName(name);
             } else {
                 throw new RefusedException(
-                        "ERR Syntax error in HELLO option '" + Excerpt.of(request.bytes(i)) + "'");
+                        "ERR Syntax error in HELLO option '"
+                                + TextExcerpt.of(request.bytes(i))
+                                + "'");
             }
         }
         boolean hasSubscriptions =
-                ClientSubscriptions.of(client).count() > 0 || ClientChannels.of(client).count() > 0;
+                ClientSubscriptionManager.of(client).count() > 0
+                        || ClientPubSubSubscriptions.of(client).count() > 0;
         if (hasSubscriptions && version != client.session().version()) {
             throw new RefusedException(
                     "ERR the protocol cannot be changed while there are subscriptions: unsubscribe"
@@ -62,14 +65,14 @@ public final class HelloCommand extends ImmediateCommand {
         String newName = name;
         Runnable afterLogin = () -> applyAndReply(client, version, newName);
         if (user > 0) {
-            LoginFlow.of(client, request.text(user), request.bytes(user + 1), afterLogin);
+            ClientAuthenticator.of(client, request.text(user), request.bytes(user + 1), afterLogin);
         } else {
             requireLogin(client);
             afterLogin.run();
         }
     }
 
-    private static void requireLogin(Client client) {
+    private static void requireLogin(CommandDispatcher client) {
         if (client.access().needsLogin()) {
             throw new RefusedException(client.access().noLoginWithHello());
         }
@@ -87,7 +90,8 @@ public final class HelloCommand extends ImmediateCommand {
         };
     }
 
-    private static void applyAndReply(Client client, RespVersion version, @Nullable String name) {
+    private static void applyAndReply(
+            CommandDispatcher client, RespVersion version, @Nullable String name) {
         client.session().negotiate(version);
         if (name != null) {
             client.session().name(name);
@@ -96,12 +100,12 @@ public final class HelloCommand extends ImmediateCommand {
     }
 
     /** Writes the reply. The keys are bulk strings, because redis-cli aborts on other types. */
-    private static void writeReply(Client client) {
-        Session session = client.session();
+    private static void writeReply(CommandDispatcher client) {
+        ClientSession session = client.session();
         session.onHello();
         RespWriter out = client.reply();
         int node = client.node().index();
-        out.mapHeader(node < 0 ? 9 : 11);
+        out.mapHeader(node < 0 ? 9 : 12);
         out.bulk("server");
         out.bulk("sierradb");
         out.bulk("version");
@@ -125,6 +129,8 @@ public final class HelloCommand extends ImmediateCommand {
             out.integer(node);
             out.bulk("cluster_id");
             out.bulk(clusterIdOf(client.node()));
+            out.bulk("reads");
+            out.bulk(session.readsLocally() ? "local" : "current");
         }
     }
 

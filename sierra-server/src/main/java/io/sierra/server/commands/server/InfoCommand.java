@@ -1,20 +1,20 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.info.InfoReport;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.info.InfoReplyBuilder;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.List;
 
 /** {@code INFO [section …]}, and {@code INFO CACHE} for compatibility with the Rust server. */
-public final class InfoCommand extends ImmediateCommand {
+final class InfoCommand extends EventLoopCommand {
     /** The block size of the Rust server's read cache. */
     private static final int BLOCK_SIZE_BYTES = 65_536;
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         if (request.count() == 2 && request.is(1, "CACHE")) {
             cache(client.reply());
             return;
@@ -23,7 +23,7 @@ public final class InfoCommand extends ImmediateCommand {
         for (int i = 1; i < request.count(); i++) {
             sections.add(request.text(i));
         }
-        InfoReport info = client.commands().info();
+        InfoReplyBuilder info = client.commands().info();
         Runnable answer =
                 () ->
                         client.reply()

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.info.CommandLatencies;
 import io.sierra.server.resp.Arguments;
@@ -13,13 +13,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** {@code LATENCY HISTOGRAM}. Other subcommands act as if Redis's latency monitor were disabled. */
-public final class LatencyCommand extends ImmediateCommand {
+final class LatencyCommand extends EventLoopCommand {
     private static final String NO_MONITOR =
             "ERR the latency monitor is not supported: use SLOWLOG GET for slow commands, and"
                     + " LATENCY HISTOGRAM or INFO latencystats for the latency of all commands";
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         switch (request.upperCaseText(1)) {
             case "HISTOGRAM" -> histogram(request, client);
             case "LATEST", "HISTORY" -> client.reply().arrayHeader(0);
@@ -30,7 +30,7 @@ public final class LatencyCommand extends ImmediateCommand {
     }
 
     /** {@code HISTOGRAM [command …]}: latencies of the named commands, or of all used commands. */
-    private static void histogram(Arguments request, Client client) {
+    private static void histogram(Arguments request, CommandDispatcher client) {
         Map<String, CommandLatencies> wanted =
                 new TreeMap<>(client.frontEnd().metrics().latencies());
         if (request.count() > 2) {

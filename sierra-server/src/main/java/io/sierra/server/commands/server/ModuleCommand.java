@@ -1,13 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 
 /** {@code MODULE LIST}: always returns an empty list. */
-public final class ModuleCommand extends ImmediateCommand {
+final class ModuleCommand extends EventLoopCommand {
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         if (!request.is(1, "LIST")) {
             throw unknownSubcommand(request);
         }

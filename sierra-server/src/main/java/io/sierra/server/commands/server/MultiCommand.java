@@ -1,18 +1,18 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 
 /** {@code MULTI}: begins a transaction. */
-public final class MultiCommand extends ImmediateCommand {
+final class MultiCommand extends EventLoopCommand {
     @Override
     public boolean isNeverQueued() {
         return true;
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         client.transaction().begin();
         client.replyOk();
     }

@@ -1,26 +1,26 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.commands.follow.ClientChannels;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.subscriptions.ClientPubSubSubscriptions;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 
 /** {@code PING [text]}, for the cases that the connection's fast path does not handle. */
-public final class PingCommand extends ImmediateCommand {
+final class PingCommand extends EventLoopCommand {
     @Override
     public boolean goesWithMessages() {
         return true;
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         if (request.count() > 2) {
-            throw Words.wrongCount("ping");
+            throw ArgumentCursor.wrongCount("ping");
         }
         RespWriter out = client.reply();
-        if (ClientChannels.of(client).isRestricted()) { // subscriber mode needs an array
+        if (ClientPubSubSubscriptions.of(client).isRestricted()) { // subscriber mode needs an array
             out.arrayHeader(2);
             out.bulk("pong");
             out.bulk(request.count() == 1 ? new byte[] {} : request.bytes(1));

@@ -1,11 +1,11 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 
 /** {@code QUIT}: closes the connection after the reply. */
-public final class QuitCommand extends ImmediateCommand {
+final class QuitCommand extends EventLoopCommand {
     @Override
     public boolean isNeverQueued() {
         return true;
@@ -17,7 +17,7 @@ public final class QuitCommand extends ImmediateCommand {
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         client.replyOk();
         client.connection().closeAfterReplies();
     }

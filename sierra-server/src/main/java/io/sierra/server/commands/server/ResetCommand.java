@@ -1,13 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
-import io.sierra.server.commands.follow.ClientChannels;
-import io.sierra.server.commands.follow.ClientSubscriptions;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.subscriptions.ClientPubSubSubscriptions;
+import io.sierra.server.commands.subscriptions.ClientSubscriptionManager;
 import io.sierra.server.resp.Arguments;
 
 /** {@code RESET}: restores the connection's initial state. */
-public final class ResetCommand extends ImmediateCommand {
+final class ResetCommand extends EventLoopCommand {
     @Override
     public boolean isNeverQueued() {
         return true;
@@ -19,9 +19,9 @@ public final class ResetCommand extends ImmediateCommand {
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
-        ClientSubscriptions.of(client).endAll(null);
-        ClientChannels.of(client).clear();
+    protected void answer(Arguments request, CommandDispatcher client) {
+        ClientSubscriptionManager.of(client).endAll(null);
+        ClientPubSubSubscriptions.of(client).clear();
         client.transaction().drop();
         client.session().reset();
         client.access().begin();

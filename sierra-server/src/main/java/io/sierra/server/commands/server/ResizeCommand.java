@@ -1,10 +1,10 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.cluster.membership.internal.TopologyAdmin;
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.info.internal.ZoneTolerance;
+import io.sierra.server.info.ZoneFailureTolerance;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
@@ -12,11 +12,11 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** {@code ERESIZE <nodes | REMOVE index> [DRYRUN]}: changes the nodes of the cluster. */
-public final class ResizeCommand extends ImmediateCommand {
+final class ResizeCommand extends EventLoopCommand {
     private static final int PLAN_FIELDS = 5;
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         boolean isRemoval = request.is(1, "REMOVE");
         int position = isRemoval ? 2 : 1;
         if (position >= request.count() || !request.text(position).matches("\\d{1,9}")) {
@@ -34,7 +34,8 @@ public final class ResizeCommand extends ImmediateCommand {
     }
 
     /** Persists or plans the change, which blocks. */
-    private static Runnable run(boolean isRemoval, int number, boolean isDryRun, Client client) {
+    private static Runnable run(
+            boolean isRemoval, int number, boolean isDryRun, CommandDispatcher client) {
         try {
             if (isDryRun) {
                 TopologyAdmin admin = adminOf(client);
@@ -54,7 +55,7 @@ public final class ResizeCommand extends ImmediateCommand {
         }
     }
 
-    private static TopologyAdmin adminOf(Client client) {
+    private static TopologyAdmin adminOf(CommandDispatcher client) {
         TopologyAdmin admin = client.node().topology();
         if (admin == null) {
             throw new IllegalArgumentException("this node is not part of a cluster");
@@ -62,9 +63,10 @@ public final class ResizeCommand extends ImmediateCommand {
         return admin;
     }
 
-    private static Runnable describe(TopologyAdmin.Plan plan, Client client) throws IOException {
-        MoveEstimate moves =
-                MoveEstimate.of(
+    private static Runnable describe(TopologyAdmin.Plan plan, CommandDispatcher client)
+            throws IOException {
+        ReplicaMoveEstimate moves =
+                ReplicaMoveEstimate.of(
                         plan,
                         Objects.requireNonNull(client.node().clusterStatus()),
                         client.node().reader());
@@ -88,7 +90,7 @@ public final class ResizeCommand extends ImmediateCommand {
             out.bulk("replication_factor");
             out.integer(plan.step().replicationFactor());
             out.bulk("survives_zone_loss");
-            out.bulk(ZoneTolerance.of(plan.step()));
+            out.bulk(ZoneFailureTolerance.of(plan.step()));
         };
     }
 }

@@ -1,14 +1,14 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 
 /** {@code ROLE}: always reports "master", because every node accepts writes. */
-public final class RoleCommand extends ImmediateCommand {
+final class RoleCommand extends EventLoopCommand {
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         RespWriter out = client.reply();
         out.arrayHeader(3);
         out.bulk("master");

@@ -1,12 +1,12 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
 /** {@code SELECT 0}: accepts only database 0. */
-public final class SelectCommand extends ImmediateCommand {
+final class SelectCommand extends EventLoopCommand {
     /** Lets later requests run first: StackExchange.Redis sends SELECT often within pipelines. */
     @Override
     public boolean mayBeOvertaken() {
@@ -14,7 +14,7 @@ public final class SelectCommand extends ImmediateCommand {
     }
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         if (!request.text(1).matches("-?\\d{1,18}")) {
             throw new RefusedException("ERR value is not an integer or out of range");
         }

@@ -1,20 +1,20 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.CommandEntry;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import java.util.List;
 
-/** {@code SLOWLOG GET|LEN|RESET}. */
-public final class SlowLogCommand extends ImmediateCommand {
+/** {@code SLOWLOG GET|LEN|RESET}: lists, counts or clears the recent slow commands, as in Redis. */
+final class SlowLogCommand extends EventLoopCommand {
     private static final int DEFAULT_COUNT = 10;
 
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         SlowLog log = client.frontEnd().slowLog();
         switch (request.upperCaseText(1)) {
             case "GET" -> get(request, log, client);
@@ -28,7 +28,7 @@ public final class SlowLogCommand extends ImmediateCommand {
     }
 
     /** {@code GET [count]}, where a count of -1 returns all entries. */
-    private static void get(Arguments request, SlowLog log, Client client) {
+    private static void get(Arguments request, SlowLog log, CommandDispatcher client) {
         if (request.count() > 2 && !request.text(2).matches("-1|\\d{1,18}")) {
             throw new RefusedException("ERR count should be greater than or equal to -1");
         }
@@ -36,7 +36,7 @@ public final class SlowLogCommand extends ImmediateCommand {
         write(log.newest(count < 0 ? Long.MAX_VALUE : count), client);
     }
 
-    private static void write(List<SlowLog.Entry> entries, Client client) {
+    private static void write(List<SlowLog.Entry> entries, CommandDispatcher client) {
         RespWriter out = client.reply();
         out.arrayHeader(entries.size());
         for (SlowLog.Entry entry : entries) {
@@ -55,7 +55,7 @@ public final class SlowLogCommand extends ImmediateCommand {
     }
 
     /** Redacts a logged command's arguments unless the client may read all of its streams. */
-    private static Arguments redact(Arguments request, Client client) {
+    private static Arguments redact(Arguments request, CommandDispatcher client) {
         CommandEntry command = client.commands().find(request.bytes(0));
         boolean isShown =
                 request.count() == 1

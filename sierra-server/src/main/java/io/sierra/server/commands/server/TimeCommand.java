@@ -1,16 +1,16 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
 /** {@code TIME}: returns the Unix time as seconds and microseconds. */
-public final class TimeCommand extends ImmediateCommand {
+final class TimeCommand extends EventLoopCommand {
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         Instant now = Instant.now();
         RespWriter out = client.reply();
         out.arrayHeader(2);

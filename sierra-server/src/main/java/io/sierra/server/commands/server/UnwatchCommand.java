@@ -1,13 +1,13 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
-import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.resp.Arguments;
 
 /** {@code UNWATCH}: does nothing, because WATCH is not supported. */
-public final class UnwatchCommand extends ImmediateCommand {
+final class UnwatchCommand extends EventLoopCommand {
     @Override
-    protected void answer(Arguments request, Client client) {
+    protected void answer(Arguments request, CommandDispatcher client) {
         client.replyOk();
     }
 }

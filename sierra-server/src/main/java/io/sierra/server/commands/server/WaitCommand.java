@@ -1,10 +1,10 @@
 package io.sierra.server.commands.server;
 
-import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.commands.Words;
-import io.sierra.server.commands.keys.RedisNumbers;
-import io.sierra.server.commands.workers.ClientCalls;
+import io.sierra.server.commands.streamgroups.InFlightGroupCalls;
+import io.sierra.server.commands.streams.RedisIntegerParser;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 
@@ -13,19 +13,19 @@ import io.sierra.server.connection.Request;
  * connection's earlier writes. A write is on a quorum when it is acknowledged, and this node learns
  * of no further replicas, so the command waits only for the writes that are in flight.
  */
-public final class WaitCommand implements ServerCommand {
+final class WaitCommand implements ServerCommand {
     @Override
-    public Request parse(Words words, Client client) {
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
         words.requireCount();
         return new Request.Now(
                 () -> answer(words, client),
-                () -> client.connection().hasAppends() || ClientCalls.of(client).isBusy());
+                () -> client.connection().hasAppends() || InFlightGroupCalls.of(client).isBusy());
     }
 
     /** Validates the arguments on execution, so that they do not abort a transaction. */
-    private static void answer(Words words, Client client) {
-        var _ = RedisNumbers.take(words);
-        long timeoutMillis = RedisNumbers.take(words, "timeout");
+    private static void answer(ArgumentCursor words, CommandDispatcher client) {
+        var _ = RedisIntegerParser.take(words);
+        long timeoutMillis = RedisIntegerParser.take(words, "timeout");
         if (timeoutMillis < 0) {
             throw new RefusedException("ERR timeout is negative");
         }

@@ -74,8 +74,12 @@ function say(place, words) {
     }
 }
 
+function lagOf({lag}) {
+    return lag === undefined || lag === null ? 'unknown' : count(lag);
+}
+
 function subscriptionRow(one) {
-    return [nameAndAddress(text(one.name), text(one.address)), one.lag === undefined ? 'unknown' : count(one.lag),
+    return [nameAndAddress(text(one.name), text(one.address)), lagOf(one),
         windowOf(one), [follows(one), ...polling(one)], furthest(one), count(one.sent ?? 0)];
 }
 
@@ -92,7 +96,7 @@ export function groupTable(title) {
 export function groupRow(group) {
     const troubles = troublesOf(group);
     const name = text(group.group);
-    return [element('a', {href: address('consumers', null, {group: name})}, name), filterOf(group.filter), count(group.lag),
+    return [element('a', {href: address('consumers', null, {group: name})}, name), filterOf(group.filter), lagOf(group),
         group.members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ') || 'none',
         troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
 }
@@ -124,7 +128,7 @@ function follows({streams, partitions, positions = []}) {
 
 function furthest({lag, positions = []}) {
     const [first] = positions;
-    return !first || lag === 0 ? 'caught up'
+    return lag === null ? 'unknown' : !first || lag === 0 ? 'caught up'
         : `${nameOf(first)}: ${first.next === null ? 'locating the start position' : `${count(first.next)} of ${count(first.end)}`}`;
 }
 

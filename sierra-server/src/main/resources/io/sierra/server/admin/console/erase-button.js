@@ -24,20 +24,20 @@ export class EraseButton {
     async offer(range) {
         this.#range = range;
         this.element.hidden = true;
-        // Nothing is in this range: the answer tells only whether the user may.
-        const may = range !== null && await this.#erase({...range, first: 1, last: 0}).then(() => true, () => false);
+        const may = range !== null && await this.#mayErase(range);
         if (range === this.#range) {
             this.element.hidden = !may;
         }
     }
 
-    #erase({stream, key, first, last}) {
-        return this.#session.call('EERASE', stream, first, last, ...ofKey(key));
+    /** The server rejects a reversed range only after it has checked the user and the stream. */
+    #mayErase(range) {
+        return this.#erase({...range, first: 1, last: 0})
+            .then(() => true, (problem) => problem.message.includes('the range is reversed'));
     }
 
-    /** Probes with an empty range, like {@code offer}. */
-    #areSnapshotsForbidden(stream, key) {
-        return this.#erase({stream: `${stream}~`, key, first: 1, last: 0}).then(() => false, (problem) => problem.code === 'NOPERM');
+    #erase({stream, key, first, last}) {
+        return this.#session.call('EERASE', stream, first, last, ...ofKey(key));
     }
 
     async #ask() {
@@ -45,9 +45,6 @@ export class EraseButton {
         const isWhole = last === '+';
         const subject = isWhole ? 'the whole stream' : countOf(first, last);
         const scope = isWhole ? wholeStream(await this.#session.call('ESLIFE', stream, ...ofKey(key))) : versions(first, last);
-        const keepsSnapshots = isWhole && await this.#areSnapshotsForbidden(stream, key);
-        const snapshots = keepsSnapshots ? failure(`Any snapshots remain, because you may not append to ${stream}~. Ask a user with that permission to erase the stream instead.`)
-            : element('p', {}, isWhole ? 'Snapshots are erased too.' : 'Snapshots are kept, and may contain the same data.');
         const typed = element('input', {autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', input: () => {
             erase.disabled = typed.value !== stream;
         }});
@@ -70,7 +67,7 @@ export class EraseButton {
                 element('h2', {id: 'erase-title'}, `Permanently erase ${subject}?`),
                 element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)),
                     `, ${scope}, will be erased and cannot be recovered. Timestamps, event names and versions are kept.`),
-                snapshots, field('Type the stream ID to confirm', typed), said,
+                element('p', {}, 'Snapshots are erased too.'), field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));
         document.body.append(dialog);

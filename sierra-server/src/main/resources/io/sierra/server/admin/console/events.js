@@ -30,6 +30,11 @@ export function beginningOf(event) {
     return {...event, payload: event.payload.slice(0, BEGINNING_BYTES), metadata: null};
 }
 
+/** The server would take the milliseconds of a time in early 1970 for seconds. */
+function timeArgument(millis) {
+    return new Date(millis).toJSON() ?? millis;
+}
+
 /**
  * Reads a page; {@code next} is where to go on, null if there is no more.
  *
@@ -38,7 +43,7 @@ export function beginningOf(event) {
  */
 async function scan(session, command, newestFirst, {since = null, until = null, names = [], find = null, preview = null} = {}) {
     const page = await session.call(...command, ...newestFirst ? ['REV'] : [],
-        ...since === null ? [] : ['FROMTIME', since], ...until === null ? [] : ['TOTIME', until + 1],
+        ...since === null ? [] : ['FROMTIME', timeArgument(since)], ...until === null ? [] : ['TOTIME', timeArgument(until + 1)],
         ...names.length > 0 ? ['NAMES', names.length, ...names] : [],
         ...find ? ['CONTAINS', find] : [],
         ...preview === null ? [] : ['PREVIEW', preview]);

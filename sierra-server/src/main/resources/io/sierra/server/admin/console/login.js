@@ -1,5 +1,12 @@
 import {element, field} from './dom.js';
 
+/** Rewords only the standard rejection, because any other one names its own remedy. */
+function explain(refusal) {
+    return refusal.message.startsWith('WRONGPASS invalid username-password pair')
+        ? 'Wrong user name or password, or the user is disabled.'
+        : refusal.message;
+}
+
 /**
  * Asks for the user and the password until the server takes them.
  *
@@ -18,7 +25,7 @@ export function loginForm(logIn) {
         try {
             await logIn({user: user.value, password: password.value});
         } catch (refusal) {
-            problem.textContent = refusal.code === 'WRONGPASS' ? 'Wrong user name or password, or the user is disabled.' : refusal.message;
+            problem.textContent = explain(refusal);
             problem.hidden = false;
             password.select();
         } finally {

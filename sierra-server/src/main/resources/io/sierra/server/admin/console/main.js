@@ -24,9 +24,6 @@ const VIEWS = {
     retention: ['Retention', RetentionView],
 };
 
-/** Names that views had, since addresses are kept and shared. */
-const OLD_NAMES = {live: 'events', partitions: 'health'};
-
 const content = document.getElementById('content');
 const status = document.getElementById('connection');
 const zone = document.getElementById('zone');
@@ -36,7 +33,6 @@ let current = null;
 
 function show() {
     const place = placeOf(location.hash);
-    place.view = OLD_NAMES[place.view] ?? place.view;
     if (!VIEWS[place.view]) {
         location.replace('#/streams');
         return;

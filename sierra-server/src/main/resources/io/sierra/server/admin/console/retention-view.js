@@ -5,7 +5,6 @@ import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
 import {count, counted, time} from './text.js';
-import {upgradeNote} from './trim-button.js';
 
 /** Time between two looks, each of which goes through the streams of the rules. */
 const LOOK_MILLIS = 30_000;
@@ -122,7 +121,6 @@ export class RetentionView {
             previewOf(preview, rule),
             preview.matched === 0 && preview.complete
                 ? element('p', {class: 'warning unmatched'}, 'The policy would apply to no existing stream. Check the pattern.') : null,
-            upgradeNote(this.#known.length === 0),
             field('Type the pattern to confirm', typed)], async () => {
             await this.#session.call('ERETAIN', pattern, ...isForAll ? ['ALL'] : [], ...words);
             this.#pattern.value = '';

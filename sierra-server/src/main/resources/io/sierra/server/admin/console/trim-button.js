@@ -43,7 +43,7 @@ export class TrimButton {
         const first = Number(life.first_version ?? end);
         const show = () => {
             const isAll = extent.value === 'all';
-            // The server would delete every event, and such a number is usually a timestamp.
+            // The server rejects such a number, which is usually a timestamp.
             const isBeyondEnd = extent.value === 'before' && Number(number.value) > end;
             const going = isBeyondEnd ? 0 : before() - first;
             const events = counted(going, 'event');
@@ -65,20 +65,12 @@ export class TrimButton {
         const before = () => extent.value === 'all' ? end : !/^\d+$/.test(number.value) ? first
             : Math.max(first, Math.min(end, extent.value === 'keep' ? end - Number(number.value) : Number(number.value)));
         const question = new Question([field('Delete', extent), numberField, loss,
-            upgradeNote(!life.can_expire),
             field('Type the stream ID to confirm', typed)], async () => {
             await this.#call('ETRIM', target, ...extent.value === 'all' ? ['ALL'] : ['BEFORE', before()]);
             this.#onTrimmed();
         });
         show();
     }
-}
-
-/** What to know before events expire; it is a warning the first time. */
-export function upgradeNote(isFirst) {
-    return element('p', {class: isFirst ? 'warning' : 'said'},
-        'First upgrade all applications that append events. Older Java clients would rebuild an incorrect state from the remaining events.',
-        isFirst ? ' Older servers cannot open this store afterward.' : '');
 }
 
 function lossOf(stream, first, before, end, isAll) {

@@ -210,7 +210,7 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
         .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
         .slice(0, MOST_GROUPS)
         .map(({group, stream_id: stream, lag, detail, troubles}) => line(
-            [element('a', {href: address('consumers', null, {group: stream ? null : text(group)})}, text(group)), `: ${counted(lag, 'event')} behind`],
+            [element('a', {href: address('consumers', null, {group: stream ? null : text(group)})}, text(group)), lag === null ? ': lag unknown' : `: ${counted(lag, 'event')} behind`],
             showsTroubles && troubles.length > 0, detail, ...showsTroubles ? troubles : []));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.sierra.cluster.LocalNode;
-import io.sierra.cluster.ScrubOptions;
-import io.sierra.cluster.membership.Resize;
-import io.sierra.cluster.membership.internal.LostDisks;
+import io.sierra.cluster.membership.LostDisks;
+import io.sierra.cluster.membership.ResizeRequest;
 import io.sierra.cluster.partition.Member;
-import io.sierra.server.access.AccessOptions;
+import io.sierra.cluster.scrub.ScrubOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
-import io.sierra.storage.age.ClockWatch;
+import io.sierra.storage.age.ClockJumpDetector;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
@@ -68,7 +68,7 @@ final class ClusterNodeFileFaultTest {
         cluster = new RealCluster(live, NODES, NODES);
         cluster.access =
                 node ->
-                        new AccessOptions(
+                        new AccessControlOptions(
                                 null, null, cluster.data(node).resolve("users.acl"), false);
         int firstPort = TestPorts.forNodes(NODES);
         cluster.clientPort = node -> firstPort + node;
@@ -114,9 +114,9 @@ final class ClusterNodeFileFaultTest {
         operator.addFilesOfPastRecoveries();
         for (int node = 0; node < NODES; node++) {
             try (Device device = FileDevice.open(cluster.data(node))) {
-                new Resize(1, NODES).write(device);
+                new ResizeRequest(1, NODES).write(device);
                 new LostDisks(Set.of(new Member(2, 17))).write(device);
-                ClockWatch.noteLook(device, Instant.now(), List.of(1, 1));
+                ClockJumpDetector.noteLook(device, Instant.now(), List.of(1, 1));
             }
         }
     }
@@ -188,7 +188,7 @@ final class ClusterNodeFileFaultTest {
 
     private void startFaultyNode() throws IOException {
         cluster.start(FAULTY);
-        cluster.node(FAULTY).startScrub(SCRUB);
+        cluster.node(FAULTY).maintenance().startScrub(SCRUB);
     }
 
     private void followAdviceOfStartup(String message) throws IOException {

@@ -70,10 +70,10 @@ final class FeatureWorkload {
 
     /** Waits for compaction and compression, and then moves the sealed segments. */
     static void moveToColdStorage(LocalNode node, Path data, Path cold) throws Exception {
-        node.startCompression(SegmentCodec.ZSTD);
+        node.maintenance().startCompression(SegmentCodec.ZSTD);
         await("compaction has ended", () -> node.eraseStatus().waiting() == 0);
         await("compression has ended", () -> node.compressionStatus().pendingSegments() == 0);
-        node.startArchive(coldStorage(cold), Duration.ZERO);
+        node.maintenance().startArchive(coldStorage(cold), Duration.ZERO);
         for (String segment : FIRST_COLD_SEGMENTS) {
             await(segment + " is cold", () -> Files.isSymbolicLink(data.resolve(segment)));
         }
@@ -81,7 +81,7 @@ final class FeatureWorkload {
 
     /** Copies a segment to cold storage, and leaves the copy in its grace period. */
     static void beginMove(LocalNode node, Path data, Path cold) throws Exception {
-        node.startArchive(coldStorage(cold), Duration.ofHours(1));
+        node.maintenance().startArchive(coldStorage(cold), Duration.ofHours(1));
         awaitValue("a note", () -> hasFile(data, ".note"), true);
     }
 

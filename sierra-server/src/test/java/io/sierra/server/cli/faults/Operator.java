@@ -1,12 +1,12 @@
 package io.sierra.server.cli.faults;
 
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.HistoryIdFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ record Operator(Path home, Path data) {
     /** Creates the files that restores, clones, healing and accepted losses leave behind. */
     void addFilesOfPastRecoveries() throws IOException {
         try (Device device = FileDevice.open(data)) {
-            for (IdFile file : IdFile.values()) {
+            for (HistoryIdFile file : HistoryIdFile.values()) {
                 file.create(device);
             }
             IncompletePartitionMarker.create(device, 0);

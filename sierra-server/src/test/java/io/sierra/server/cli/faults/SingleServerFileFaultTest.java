@@ -3,7 +3,7 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.sierra.server.access.AccessOptions;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -159,7 +159,7 @@ final class SingleServerFileFaultTest {
                 settings -> {
                     settings.eventLoops = 1;
                     settings.access =
-                            new AccessOptions(null, null, data.resolve("users.acl"), false);
+                            new AccessControlOptions(null, null, data.resolve("users.acl"), false);
                     settings.retention = settings.retention.withEnabled(true);
                 });
     }

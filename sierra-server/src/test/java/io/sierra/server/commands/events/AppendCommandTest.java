@@ -9,13 +9,13 @@ import io.sierra.protocol.command.Command.AppendMany;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandParserOptions;
 import io.sierra.server.commands.Requests;
-import io.sierra.server.commands.WordOptions;
-import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.storage.read.ScanRange;
 import java.nio.charset.StandardCharsets;
@@ -33,8 +33,9 @@ class AppendCommandTest {
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
     private static final UUID UUID_VALUE = UUID.fromString(SOME_UUID);
     private static final String TOO_LARGE = "18446744073709551615";
-    private static final WordOptions STRICT =
-            new WordOptions(/* strictVersioning= */ true, Set.of(), () -> KeyRule.TAG);
+    private static final CommandParserOptions STRICT =
+            new CommandParserOptions(
+                    /* strictVersioning= */ true, Set.of(), () -> PartitionKeyRule.TAG);
 
     @Test
     void append_withoutOptions_hasDefaults() {
@@ -180,6 +181,12 @@ class AppendCommandTest {
         "EXPECTEDVERSION empty, EXPECTED_VERSION",
         "EVENTID 550e8400-e29b-41d4-a716-446655440000, EVENT_ID",
         "TIMESTAMPS 5 s2 E, TIMESTAMP",
+        "METADATE 客户, METADATA",
+        "PAYLAOD {}, PAYLOAD",
+        "paylod text, PAYLOAD",
+        "--payload text, PAYLOAD",
+        "expected_verson 5, EXPECTED_VERSION",
+        "expectedVerson any, EXPECTED_VERSION",
         "PARTITION_KY 550e8400-e29b-41d4-a716-446655440000, PARTITION_KEY"
     })
     void appendMany_misspeltOption_isRejectedWithAHint(String options, String intended) {
@@ -192,15 +199,15 @@ class AppendCommandTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "s E payloads x", // lower case, so an ordinary stream id
+                "s E payloads x",
                 "s E Payloads x",
                 "s E EVENTS-ID 550e8400-e29b-41d4-a716-446655440000", // two typos away from an
                 // option
                 "s E TIMESTAMPS Placed", // not a valid value for that option
                 "s E EVENT_IDS Placed PAYLOAD x",
                 "s E EXPECTED_VERSIONS größe",
-                "s E PAYLOADS x", // PAYLOAD is not checked for typos
-                "s E METADATE 客户",
+                "s E PAYLOADS x",
+                "s E METADATA2 客户",
                 "s E ORDER-1 x",
                 "s PAYLOADS",
                 "s E PAYLOAD PAYLOADS",
@@ -212,7 +219,8 @@ class AppendCommandTest {
 
     @Test
     void idsLikeOptionsSetting_exemptsStreamIdsFromTypoDetection() {
-        WordOptions options = new WordOptions(false, Set.of("TIMESTAMPS"), () -> KeyRule.TAG);
+        CommandParserOptions options =
+                new CommandParserOptions(false, Set.of("TIMESTAMPS"), () -> PartitionKeyRule.TAG);
         String events = "EMAPPEND " + SOME_UUID + " s E TIMESTAMPS 5 PAYLOAD x";
 
         AppendMany command = (AppendMany) command(Requests.words(events, options));
@@ -254,7 +262,7 @@ class AppendCommandTest {
         return command(Requests.words(line));
     }
 
-    private static Command.Write command(Words words) {
+    private static Command.Write command(ArgumentCursor words) {
         return ((Request.Append) Requests.parse(words)).write();
     }
 

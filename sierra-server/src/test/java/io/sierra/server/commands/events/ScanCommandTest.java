@@ -11,7 +11,7 @@ import io.sierra.server.commands.Requests;
 import io.sierra.server.commands.events.PartitionScanCommand.ScanPartition;
 import io.sierra.server.commands.events.ScanCommand.ScanStream;
 import io.sierra.server.commands.events.VersionCommand.StreamVersion;
-import io.sierra.server.resp.internal.EventFields;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.storage.read.ScanRange;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -70,7 +70,7 @@ class ScanCommandTest {
                                         backwards,
                                         100,
                                         ScanRequest.WHOLE,
-                                        EventFields.MAP,
+                                        EventReplyFormat.MAP,
                                         List.of())));
         assertThat(partition("EPSCAN 1 " + range + " COUNT 3"))
                 .isEqualTo(
@@ -80,7 +80,7 @@ class ScanCommandTest {
                                         backwards,
                                         3,
                                         ScanRequest.WHOLE,
-                                        EventFields.MAP,
+                                        EventReplyFormat.MAP,
                                         List.of())));
     }
 
@@ -99,10 +99,12 @@ class ScanCommandTest {
 
         assertThat(partition("EPSCAN 1 - + " + options).scan())
                 .isEqualTo(
-                        new ScanRequest(times, 100, ScanRequest.WHOLE, EventFields.MAP, List.of()));
+                        new ScanRequest(
+                                times, 100, ScanRequest.WHOLE, EventReplyFormat.MAP, List.of()));
         assertThat(stream("ESCAN s - + COUNT 1 " + options).scan())
                 .isEqualTo(
-                        new ScanRequest(times, 1, ScanRequest.WHOLE, EventFields.MAP, List.of()));
+                        new ScanRequest(
+                                times, 1, ScanRequest.WHOLE, EventReplyFormat.MAP, List.of()));
     }
 
     @Test
@@ -185,7 +187,7 @@ class ScanCommandTest {
                 new ScanRange(first, last, /* isBackwards= */ false),
                 count,
                 ScanRequest.WHOLE,
-                EventFields.MAP,
+                EventReplyFormat.MAP,
                 List.of());
     }
 }

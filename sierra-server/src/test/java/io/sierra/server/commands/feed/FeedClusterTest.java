@@ -3,8 +3,8 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.ClusterStatus;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;

@@ -176,20 +176,20 @@ final class FeedGroupTest {
                     awaitMembers(client);
                 }
                 case "hash" ->
-                        a.token = withOtherHashes(GroupToken.decode(a.token.getBytes(UTF_8)));
+                        a.token = withOtherHashes(GroupAckToken.decode(a.token.getBytes(UTF_8)));
                 default -> assertThat(a.drain(client)).isEmpty();
             }
         }
     }
 
-    private static String withOtherHashes(GroupToken token) {
-        List<GroupToken.Checkpoint> changed =
+    private static String withOtherHashes(GroupAckToken token) {
+        List<GroupAckToken.Checkpoint> changed =
                 token.checkpoints().stream()
                         .map(each ->
-                                new GroupToken.Checkpoint(
+                                new GroupAckToken.Checkpoint(
                                         each.partitionId(), each.next(), 0, 0, ~each.hash()))
                         .toList();
-        return new GroupToken(
+        return new GroupAckToken(
                         token.scope(),
                         token.member(),
                         token.generation(),

@@ -4,22 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.commands.EventFilterFactory;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespVersion;
-import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.SteppedStore;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.SharedThreads;
-import io.sierra.storage.read.internal.SkipBudget;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class FeedPauseTest {
     private static final int PARTITIONS = 3;
     private static final int TRANSACTION_EVENTS = 100;
     private static final EventFilter KEPT =
-            EventMatcher.of(List.of(), List.of("kept-".getBytes(UTF_8)));
+            EventFilterFactory.of(List.of(), List.of("kept-".getBytes(UTF_8)));
     private static final EventFilter SCANNED = KEPT.withQuery(IndexQuery.ALL);
 
     private final SteppedStore fixture = new SteppedStore(PARTITIONS, 2_000);
@@ -56,7 +56,7 @@ final class FeedPauseTest {
     @Test
     void pageBeforeManyExpiredEvents_isEmpty_andAllPartitionsShareItsBudget() throws IOException {
         for (int id = 0; id < PARTITIONS; id++) {
-            appendExpiring(id, SkipBudget.SLICE_STEPS / 2);
+            appendExpiring(id, ScanSkipBudget.SLICE_STEPS / 2);
             append(id, List.of("kept-1"));
         }
         expire();
@@ -74,7 +74,7 @@ final class FeedPauseTest {
 
     @Test
     void pause_neverSplitsATransaction() throws IOException {
-        appendExpiring(0, SkipBudget.SLICE_STEPS - TRANSACTION_EVENTS);
+        appendExpiring(0, ScanSkipBudget.SLICE_STEPS - TRANSACTION_EVENTS);
         List<String> streams = new ArrayList<>(Collections.nCopies(300, "old-1"));
         streams.set(0, "kept-1");
         streams.set(299, "kept-2");
@@ -113,9 +113,9 @@ final class FeedPauseTest {
     /** Reads all pages on a shared thread, and checks their events, tokens and flags. */
     private List<FeedPage> replay(EventFilter filter, int count, boolean keepsSession)
             throws IOException {
-        EventReader reader = fixture.store.reader();
+        EventReader reader = fixture.store.engine().reader();
         long[] ends = reader.watermarks(fixture.store.partitioning());
-        FeedSession session = new FeedSession();
+        FeedReadCache session = new FeedReadCache();
         FeedToken token = FeedToken.atStart(0, PARTITIONS);
         List<FeedPage> pages = new ArrayList<>();
         while (pages.isEmpty() || !pages.getLast().isCaughtUp()) {
@@ -125,9 +125,10 @@ final class FeedPauseTest {
                             reader,
                             filter,
                             new PageLimit(count, 1 << 20),
-                            keepsSession ? session : new FeedSession(),
-                            new FeedEventEncoder(EventFields.JSON, RespVersion.RESP3));
-            FeedPage page = SharedThreads.call(() -> merger.merge(start, ends, PreparedPage.NONE));
+                            keepsSession ? session : new FeedReadCache(),
+                            new FeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
+            FeedPage page =
+                    ReaderPoolGuard.call(() -> merger.merge(start, ends, PrefetchedPage.NONE));
             token = page.token();
             assertThat(token.next()).isNotEqualTo(start.next());
             checkTokenAndFlag(start, page);
@@ -151,7 +152,8 @@ final class FeedPauseTest {
                     Long.MAX_VALUE,
                     _ -> --missing[0] >= 0);
             assertThat(page.token().hashes()[id])
-                    .isEqualTo(EventHeader.hashBefore(fixture.store.reader(), id, end));
+                    .isEqualTo(
+                            FeedEventHeader.hashBefore(fixture.store.engine().reader(), id, end));
         }
         assertThat(page.skipsExpired()).isEqualTo(missing[0] > 0);
     }
@@ -164,7 +166,7 @@ final class FeedPauseTest {
 
     private void append(int partitionId, List<String> streams) {
         fixture.nowMillis++;
-        long sequence = fixture.store.reader().watermark(partitionId);
+        long sequence = fixture.store.engine().reader().watermark(partitionId);
         List<NewEvent> events = new ArrayList<>();
         for (String stream : streams) {
             if (stream.startsWith("kept-")) {
@@ -187,10 +189,10 @@ final class FeedPauseTest {
 
     private void expire() {
         for (int id = 0; id < PARTITIONS; id++) {
-            long end = fixture.store.reader().watermark(id);
+            long end = fixture.store.engine().reader().watermark(id);
             if (end > 0) {
-                NewEvent tombstone = ExpiryOrders.prefix(id, "old-", List.of(), 0, end);
-                assertThat(fixture.store.append(Erasure.keyOf(id), List.of(tombstone)))
+                NewEvent tombstone = ExpiryTombstoneFactory.prefix(id, "old-", List.of(), 0, end);
+                assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(tombstone)))
                         .isInstanceOf(AppendResult.Appended.class);
             }
         }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
@@ -15,6 +15,7 @@ import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -133,7 +134,7 @@ final class FeedRandomTest {
                             stream,
                             "Dated",
                             "TIMESTAMP",
-                            random.nextLong(4_000_000_000_000L));
+                            Instant.ofEpochMilli(random.nextLong(4_000_000_000_000L)));
                 }
                 long sent = clock.incrementAndGet();
                 RespReply reply = client.run("EAPPEND", stream, "Appended");

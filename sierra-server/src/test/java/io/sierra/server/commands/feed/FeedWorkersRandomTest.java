@@ -254,7 +254,8 @@ final class FeedWorkersRandomTest {
          */
         private void deleteDoomedStream() throws IOException {
             if (deleted.isEmpty() && parked.contains(doomed)) {
-                nodes.getFirst().run("ETRIM", doomed.stream(), "ALL");
+                // The last node is upgraded first, and 0.10.0 lacks FORCE.
+                nodes.getLast().run("ETRIM", doomed.stream(), "ALL", "FORCE");
                 nodes.getFirst().append(doomed.stream(), "E");
                 open.stream()
                         .filter(event -> event.stream().equals(doomed.stream()))

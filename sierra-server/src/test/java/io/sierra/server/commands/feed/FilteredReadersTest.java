@@ -11,9 +11,9 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.SelectiveVisitor;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,8 +134,8 @@ final class FilteredReadersTest {
 
     private static long skippedIn(EventReader reader, int partitionId) {
         long[] skipped = {0};
-        SelectiveVisitor counter =
-                new SelectiveVisitor() {
+        FilteringEventVisitor counter =
+                new FilteringEventVisitor() {
                     @Override
                     public IndexQuery query() {
                         return IndexQuery.SERVER_TIMES;

@@ -8,8 +8,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sierra.groups.state.ConsumerGroup;
 import io.sierra.server.commands.feed.FeedClient.Page;
-import io.sierra.server.groups.SetAside;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
@@ -225,10 +225,12 @@ final class GroupRejectionTest {
                             && listed("set_aside").size() >= 3;
                 });
         Page page = Objects.requireNonNull(last.get());
-        Set<String> open = new HashSet<>(appendStreams(client, "late", SetAside.MAX_STREAMS + 10));
+        Set<String> open =
+                new HashSet<>(appendStreams(client, "late", ConsumerGroup.MIN_STREAM_LIMIT + 10));
         for (int i = 0; i < 4; i++) {
             page = next(rejectAll(page));
-            assertThat(listed("set_aside")).hasSizeLessThanOrEqualTo(SetAside.MAX_STREAMS);
+            assertThat(listed("set_aside"))
+                    .hasSizeLessThanOrEqualTo(ConsumerGroup.MIN_STREAM_LIMIT);
         }
 
         page.streams().forEach(open::remove);
@@ -316,7 +318,7 @@ final class GroupRejectionTest {
         append("x0", "x1");
         a.poll(client, reject(a.poll(client).events().getFirst(), "bad", "PARK"));
 
-        client.run("ETRIM", "x", "KEEP", 1);
+        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
 
         assertThat(listed("set_aside")).isEmpty();
         await("the stream continues after its tombstone", () -> next().names().contains("x1"));
@@ -326,7 +328,7 @@ final class GroupRejectionTest {
     void rejectionOfADeletedEvent_doesNotAcknowledgeTheRestOfItsStream() throws IOException {
         append("x0", "x1");
         JsonNode event = a.poll(client).events().getFirst();
-        client.run("ETRIM", "x", "KEEP", 1);
+        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
 
         assertThat(a.poll(client, reject(event, "bad", "PARK")).names()).contains("x1");
     }
@@ -428,7 +430,7 @@ final class GroupRejectionTest {
     void rejectionInADeletedStream_repeatsNoOtherEvent() throws IOException {
         append("y0", "x0", "y1", "x1");
         JsonNode event = a.poll(client).events().get(1);
-        client.run("ETRIM", "x", "ALL");
+        client.run("ETRIM", "x", "ALL", "FORCE");
         append("x2");
 
         assertThat(a.poll(client, reject(event, "gone", "PARK")).names())
@@ -443,7 +445,7 @@ final class GroupRejectionTest {
         append("y0");
         assertThat(a.poll(client, reject(event, "bad", "DELAY", 0)).names())
                 .containsExactly("y0", "x0");
-        client.run("ETRIM", "x", "KEEP", 1);
+        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
 
         List<String> streams =
                 new ArrayList<>(a.poll(client, reject(event, "bad", "DELAY", 0)).streams());
@@ -594,12 +596,12 @@ final class GroupRejectionTest {
         append("x0", "y0");
         runRelease(newer);
         client.run("EERASE", "x", "-", "+");
-        client.run("ETRIM", "y", "ALL");
+        client.run("ETRIM", "y", "ALL", "FORCE");
         assertThat(runRelease("STREAMPREFIX", "x", "ERASURES")).containsExactly("StreamErased");
 
         assertThat(runRelease(newer)).containsExactly("StreamTrimmed");
 
-        client.run("ETRIM", "x", "ALL");
+        client.run("ETRIM", "x", "ALL", "FORCE");
         assertThat(runRelease("NAMES", 1, "StreamTrimmed")).containsExactly("StreamTrimmed");
         assertThat(runRelease(newer)).isEmpty();
     }

@@ -218,7 +218,7 @@ final class GroupReleaseTest {
     void releaseOfADeletedEvent_continuesItsStream() throws IOException {
         append("x0", "x1");
         Page page = a.poll(client);
-        client.run("ETRIM", "x", "KEEP", 1);
+        client.run("ETRIM", "x", "KEEP", 1, "FORCE");
 
         assertThat(a.poll(client, releaseFrom(page, 0)).names())
                 .containsExactly("x1", "StreamTrimmed");

@@ -6,7 +6,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.sierra.protocol.event.internal.ReasonRecord;
+import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
@@ -337,9 +337,9 @@ final class GroupRetryTest {
         assertThat(
                         client.run(
                                         "ESVER",
-                                        ReasonRecord.streamOf(StreamId.of("bad0")),
+                                        RejectionReasonRecord.streamOf(StreamId.of("bad0")),
                                         "PARTITION_KEY",
-                                        ReasonRecord.keyOf(
+                                        RejectionReasonRecord.keyOf(
                                                 page.events()
                                                         .getFirst()
                                                         .get("partition_id")
@@ -352,7 +352,7 @@ final class GroupRetryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"EGROUP g SKIP bad", "ETRIM bad KEEP 2 PARTITION_KEY " + KEY})
+    @ValueSource(strings = {"EGROUP g SKIP bad", "ETRIM bad KEEP 2 FORCE PARTITION_KEY " + KEY})
     void streamWithItsOwnKeyAndLargeEvents_continuesWithoutItsFailedEvent(String command)
             throws IOException {
         for (int i = 0; i < 3; i++) {

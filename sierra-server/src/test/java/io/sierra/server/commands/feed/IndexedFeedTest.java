@@ -4,25 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.commands.EventFilterFactory;
+import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespVersion;
-import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SteppedStore;
-import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.read.EventFieldCopier;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.EventViews;
-import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
@@ -55,7 +55,7 @@ final class IndexedFeedTest {
             List.of("Refunded", "$erased", "StreamTrimmed", "Missing");
 
     private final List<StreamId> streams = new ArrayList<>();
-    private final FeedSession sharedSession = new FeedSession();
+    private final FeedReadCache sharedSession = new FeedReadCache();
     private SplittableRandom random = new SplittableRandom(0);
     private long indexedReads;
     private long scannedReads;
@@ -110,19 +110,28 @@ final class IndexedFeedTest {
     private void comparePreparation(SteppedStore fixture, EventFilter filter) throws IOException {
         EventStore store = fixture.store;
         FeedToken token = FeedToken.atStart(0, PARTITIONS);
-        PreparedPage prepared = PreparedPage.NONE;
+        PrefetchedPage prepared = PrefetchedPage.NONE;
         EventFilter preparing = filter.and(_ -> ++indexedReads > 0);
         EventFilter reading = filter.and(_ -> ++scannedReads > 0);
         for (boolean isCaughtUp = false; !isCaughtUp; ) {
-            long[] ends = store.reader().watermarks(store.partitioning());
+            long[] ends = store.engine().reader().watermarks(store.partitioning());
             PageLimit limit = new PageLimit(random.nextInt(4, 12), 1 << 20);
             FeedMerger merger =
                     new FeedMerger(
-                            store.reader(), preparing, limit, new FeedSession(), newEncoder());
+                            store.engine().reader(),
+                            preparing,
+                            limit,
+                            new FeedReadCache(),
+                            newEncoder());
             FeedPage actual = merger.merge(token, ends, prepared);
             FeedPage expected =
-                    new FeedMerger(store.reader(), reading, limit, new FeedSession(), newEncoder())
-                            .merge(token, ends, PreparedPage.NONE);
+                    new FeedMerger(
+                                    store.engine().reader(),
+                                    reading,
+                                    limit,
+                                    new FeedReadCache(),
+                                    newEncoder())
+                            .merge(token, ends, PrefetchedPage.NONE);
             assertThat(textsOf(actual)).isEqualTo(textsOf(expected));
             assertThat(actual.isCaughtUp()).isEqualTo(expected.isCaughtUp());
             checkTokenAndFlag(store, token, actual);
@@ -132,7 +141,7 @@ final class IndexedFeedTest {
 
             token = actual.token();
             isCaughtUp = actual.isCaughtUp();
-            prepared = Objects.requireNonNullElse(merger.remainder(), PreparedPage.NONE);
+            prepared = Objects.requireNonNullElse(merger.remainder(), PrefetchedPage.NONE);
             long requestReads = indexedReads;
             prepared.readAhead();
             indexedReads = requestReads;
@@ -148,7 +157,7 @@ final class IndexedFeedTest {
                 ScanRange.ascending(token.next()[id], Long.MAX_VALUE),
                 1,
                 event -> {
-                    StreamId stream = EventViews.streamIdOf(event);
+                    StreamId stream = EventFieldCopier.streamIdOf(event);
                     next[0] = streams.contains(stream) ? stream : next[0];
                     return false;
                 });
@@ -156,9 +165,13 @@ final class IndexedFeedTest {
             case 0 -> fixture.store.trimAll(next[0]);
             case 1, 2 -> fixture.store.erase(next[0], 0, Long.MAX_VALUE);
             case 3 -> {
-                long end = Math.min(token.next()[id] + 2, fixture.store.reader().watermark(id));
-                NewEvent expiry = ExpiryOrders.prefix(id, next[0].toString(), List.of(), 0, end);
-                assertThat(fixture.store.append(Erasure.keyOf(id), List.of(expiry)))
+                long end =
+                        Math.min(
+                                token.next()[id] + 2,
+                                fixture.store.engine().reader().watermark(id));
+                NewEvent expiry =
+                        ExpiryTombstoneFactory.prefix(id, next[0].toString(), List.of(), 0, end);
+                assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(expiry)))
                         .isInstanceOf(AppendResult.Appended.class);
             }
             case 4 -> fixture.compact();
@@ -212,14 +225,14 @@ final class IndexedFeedTest {
 
     /** Returns the length of the encoded events. */
     private long replay(EventStore store) throws IOException {
-        long[] ends = store.reader().watermarks(store.partitioning());
+        long[] ends = store.engine().reader().watermarks(store.partitioning());
         FeedToken token = FeedToken.atStart(0, PARTITIONS);
         long bytes = 0;
-        for (PreparedPage prepared = PreparedPage.NONE; prepared != null; ) {
+        for (PrefetchedPage prepared = PrefetchedPage.NONE; prepared != null; ) {
             prepared.readAhead();
             FeedMerger merger =
                     new FeedMerger(
-                            store.reader(),
+                            store.engine().reader(),
                             _ -> ++scannedReads > 0,
                             new PageLimit(300, 1 << 20),
                             sharedSession,
@@ -303,21 +316,21 @@ final class IndexedFeedTest {
 
     private static FeedPage invoices(EventStore store, boolean isIndexed, long first, long... ends)
             throws IOException {
-        EventFilter filter = EventMatcher.of(List.of(), List.of("invoice-".getBytes(UTF_8)));
+        EventFilter filter = EventFilterFactory.of(List.of(), List.of("invoice-".getBytes(UTF_8)));
         FeedToken token = FeedToken.atStart(0, ends.length);
         Arrays.fill(token.next(), first);
         PageLimit limit = new PageLimit(100, 1 << 20);
         return new FeedMerger(
-                        store.reader(),
+                        store.engine().reader(),
                         isIndexed ? filter : filter.withQuery(IndexQuery.ALL),
                         limit,
-                        new FeedSession(),
+                        new FeedReadCache(),
                         newEncoder())
-                .merge(token, ends, PreparedPage.NONE);
+                .merge(token, ends, PrefetchedPage.NONE);
     }
 
     private static FeedEventEncoder newEncoder() {
-        return new FeedEventEncoder(EventFields.JSON, RespVersion.RESP3);
+        return new FeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3);
     }
 
     private <T> T pick(List<T> choices) {
@@ -332,7 +345,8 @@ final class IndexedFeedTest {
 
     private EventFilter filterOf(List<byte[]> names, List<byte[]> prefixes) {
         EventFilter filter =
-                EventMatcher.of(names, prefixes).and(new SystemStreamFilter(List.of()));
+                EventFilterFactory.of(names, prefixes)
+                        .and(new SystemStreamExcludingFilter(List.of()));
         return prefixes.isEmpty() || random.nextBoolean()
                 ? filter
                 : new TombstoneIncludingFilter(filter, prefixes, /* limits= */ null);
@@ -382,7 +396,7 @@ final class IndexedFeedTest {
             case 5 -> fixture.compact();
             case 6 -> {
                 store.setSegmentCodec(SegmentCodec.ZSTD);
-                store.compressNextSegment();
+                store.engine().compressNextSegment();
             }
             case 7 -> fixture.restart();
             case 8 -> fixture.disk.delete(pick(fixture.selectionFiles()));
@@ -398,9 +412,9 @@ final class IndexedFeedTest {
     /** Removes most early events, so that reads jump over whole segments. */
     private void expireOrders(SteppedStore fixture) throws IOException {
         for (int id = 0; id < PARTITIONS; id++) {
-            long end = random.nextLong(1, fixture.store.reader().watermark(id) + 1);
-            NewEvent tombstone = ExpiryOrders.prefix(id, "order-", List.of(), 0, end);
-            assertThat(fixture.store.append(Erasure.keyOf(id), List.of(tombstone)))
+            long end = random.nextLong(1, fixture.store.engine().reader().watermark(id) + 1);
+            NewEvent tombstone = ExpiryTombstoneFactory.prefix(id, "order-", List.of(), 0, end);
+            assertThat(fixture.store.append(Tombstone.keyOf(id), List.of(tombstone)))
                     .isInstanceOf(AppendResult.Appended.class);
         }
         fixture.compact();
@@ -411,7 +425,7 @@ final class IndexedFeedTest {
         EventFilter counting = event -> ++indexedReads > 0 && filter.matches(event);
         EventFilter indexing = counting.withQuery(filter.query());
         EventFilter scanning = event -> ++scannedReads > 0 && filter.matches(event);
-        EventReader reader = store.reader();
+        EventReader reader = store.engine().reader();
         long[] ends = reader.watermarks(store.partitioning());
         FeedToken token = FeedToken.atStart(0, PARTITIONS);
         Arrays.setAll(
@@ -420,10 +434,10 @@ final class IndexedFeedTest {
             PageLimit limit = new PageLimit(random.nextInt(1, 40), 1 << 20);
             FeedPage indexed =
                     new FeedMerger(reader, indexing, limit, sharedSession, newEncoder())
-                            .merge(token, ends, PreparedPage.NONE);
+                            .merge(token, ends, PrefetchedPage.NONE);
             FeedPage scanned =
-                    new FeedMerger(reader, scanning, limit, new FeedSession(), newEncoder())
-                            .merge(token, ends, PreparedPage.NONE);
+                    new FeedMerger(reader, scanning, limit, new FeedReadCache(), newEncoder())
+                            .merge(token, ends, PrefetchedPage.NONE);
             assertThat(positionsOf(indexed)).isEqualTo(positionsOf(scanned));
             assertThat(indexed.isCaughtUp()).isEqualTo(scanned.isCaughtUp());
 
@@ -448,7 +462,7 @@ final class IndexedFeedTest {
                         Long.MAX_VALUE,
                         _ -> --missing[0] >= 0);
                 assertThat(page.token().hashes()[id])
-                        .isEqualTo(EventHeader.hashBefore(store.reader(), id, end));
+                        .isEqualTo(FeedEventHeader.hashBefore(store.engine().reader(), id, end));
             }
         }
         assertThat(page.skipsExpired()).isEqualTo(missing[0] > 0);
@@ -464,7 +478,7 @@ final class IndexedFeedTest {
         int id = random.nextInt(PARTITIONS);
         ScanRange range =
                 new ScanRange(random.nextInt(100), random.nextInt(1_000), random.nextBoolean());
-        EventFilter filter = EventMatcher.of(names, List.of());
+        EventFilter filter = EventFilterFactory.of(names, List.of());
         List<Long> expected = new ArrayList<>();
         store.scanPartition(
                 id,

@@ -3,9 +3,9 @@ package io.sierra.server.commands.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.sierra.server.groups.internal.delivery.InFlightTracker;
-import io.sierra.server.groups.internal.delivery.InFlightTracker.GroupInstruction;
-import io.sierra.server.groups.internal.delivery.RetryReader;
+import io.sierra.groups.delivery.InFlightTracker;
+import io.sierra.groups.delivery.InFlightTracker.GroupInstruction;
+import io.sierra.groups.delivery.RetryReader;
 import io.sierra.server.testing.ManualClock;
 import java.util.List;
 import java.util.Map;
@@ -41,13 +41,13 @@ final class MemberAssignmentTest {
                         /* isCaughtUp= */ false,
                         /* skipsExpired= */ false);
 
-        GroupToken token =
+        GroupAckToken token =
                 assignment.tokenOf(
                         empty, RetryReader.Batch.EMPTY, /* scope= */ 0, /* incarnation= */ 1);
 
         assertThat(assignment.partitionIds()).containsExactly(0);
         assertThat(token.checkpoints())
-                .extracting(GroupToken.Checkpoint::partitionId, GroupToken.Checkpoint::next)
+                .extracting(GroupAckToken.Checkpoint::partitionId, GroupAckToken.Checkpoint::next)
                 .containsExactlyInAnyOrder(tuple(0, 10L), tuple(1, 21L));
     }
 }

@@ -69,7 +69,7 @@ class PushFormatTest {
 
     @Test
     void confirmation_goldenBytes() {
-        assertThat(resp3(out -> NativePushFormat.confirmation(SUBSCRIPTION, 2, out)))
+        assertThat(resp3(out -> DefaultPushFormat.confirmation(SUBSCRIPTION, 2, out)))
                 .isEqualTo("+ID⏎>3⏎+subscribe⏎+ID⏎:2⏎");
     }
 
@@ -166,10 +166,10 @@ class PushFormatTest {
     @Test
     void patternMessages_goldenBytes() {
         PushFormat streams =
-                PushFormat.ofPattern(utf8("sierra:stream:s*"), EventChannel.ofStreams());
+                PushFormat.ofPattern(utf8("sierra:stream:s*"), ChannelNameWriter.ofStreams());
         PushFormat partitions =
-                PushFormat.ofPattern(utf8("sierra:p*"), EventChannel.ofPartitions());
-        PushFormat all = PushFormat.ofPattern(utf8("*"), EventChannel.ofEverything());
+                PushFormat.ofPattern(utf8("sierra:p*"), ChannelNameWriter.ofPartitions());
+        PushFormat all = PushFormat.ofPattern(utf8("*"), ChannelNameWriter.ofEverything());
 
         assertThat(resp3(out -> streams.event(SUBSCRIPTION, 5, EVENT, out)))
                 .isEqualTo(

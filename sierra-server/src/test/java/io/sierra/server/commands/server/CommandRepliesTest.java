@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.sierra.server.commands.internal.CommandReplies;
+import io.sierra.server.commands.CommandMetadataReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.spec.CommandSpec;
@@ -38,7 +38,7 @@ class CommandRepliesTest {
             Set.of("optional", "multiple", "multiple_token");
 
     private final CommandTable table = CommandTable.load();
-    private final CommandReplies replies = new CommandReplies(table);
+    private final CommandMetadataReplies replies = new CommandMetadataReplies(table);
 
     @ParameterizedTest
     @EnumSource
@@ -66,7 +66,8 @@ class CommandRepliesTest {
                         "EXPECTED_VERSION",
                         "EVENT_ID",
                         "PARTITION_KEY",
-                        "TIMESTAMP");
+                        "TIMESTAMP",
+                        "VERBATIM");
     }
 
     @ParameterizedTest
@@ -82,7 +83,7 @@ class CommandRepliesTest {
     void newCommands_declareTheReleaseThatAddedThem() {
         assertThat(table.all().stream().filter(command -> table.since(command).equals("0.1.0")))
                 .as("commands of 0.1.0; a new command needs \"since\" in commands.json")
-                .hasSize(64);
+                .hasSize(62);
     }
 
     @Test

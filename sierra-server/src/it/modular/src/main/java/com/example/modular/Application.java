@@ -5,10 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.cli.transfer.Credentials;
 import io.sierra.server.connection.FrontEndOptions;
-import io.sierra.server.groups.PositionStreams;
-import io.sierra.server.text.GlobPattern;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -16,13 +13,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.List;
 
 final class Application {
-    /** One class each of sierra-server-common, sierra-groups and sierra-tools. */
-    static final List<Class<?>> DEPENDENCY_CLASSES =
-            List.of(GlobPattern.class, PositionStreams.class, Credentials.class);
-
     private static final int TIMEOUT_MILLIS = 60_000;
 
     private Application() {}

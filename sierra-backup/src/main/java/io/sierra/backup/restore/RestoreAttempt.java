@@ -1,0 +1,322 @@
+package io.sierra.backup.restore;
+
+import io.sierra.backup.BackupListener;
+import io.sierra.backup.BackupManifest;
+import io.sierra.backup.BackupManifest.SegmentCopy;
+import io.sierra.backup.BackupPositions;
+import io.sierra.backup.BackupTarget;
+import io.sierra.backup.BrokenDeltaChainException;
+import io.sierra.backup.MisplacedPartitionFinder;
+import io.sierra.backup.RecoveryPoints;
+import io.sierra.backup.RemovedEntriesFile;
+import io.sierra.backup.RestoreProblem;
+import io.sierra.backup.targets.CorruptBackupTargetException;
+import io.sierra.storage.age.ClockJumpDetector;
+import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
+import io.sierra.storage.check.IncompletePartitionMarker;
+import io.sierra.storage.check.PendingRewind;
+import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.BucketsCreatedMarker;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.meta.SkippedErasuresMarkerFile;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Restores one backup into a directory: copies the segments, replays the deltas of a continuous
+ * backup, and applies later deletions. Every restore runs this class, and a failed attempt keeps
+ * the copied files for the next one. {@code meta.json} appears in the last step, after all other
+ * files and all reads of the backup target.
+ */
+final class RestoreAttempt {
+    private final BackupTarget source;
+    private final RecoveryPoints points;
+    private final Device device;
+    private final BackupListener listener;
+    private final PostBackupDeletionPolicy deletions;
+    private final RestoreSettings settings;
+    private final List<RestoreProblem> problems = new ArrayList<>();
+
+    /** Includes the deltas once they are applied. */
+    private BackupManifest manifest;
+
+    private StoreMetadata store;
+    private boolean hasRemovedEntries;
+
+    RestoreAttempt(
+            BackupTarget source,
+            BackupManifest manifest,
+            Device device,
+            BackupListener listener,
+            PostBackupDeletionPolicy deletions,
+            RestoreSettings settings) {
+        this.source = source;
+        this.points = new RecoveryPoints(source);
+        this.manifest = manifest;
+        this.store = manifest.store();
+        this.device = device;
+        this.listener = listener;
+        this.deletions = deletions;
+        this.settings = settings;
+    }
+
+    /**
+     * Restores the backup. Call at most once.
+     *
+     * @param requiredId the backup whose events the deltas must reach
+     * @param corrupt the unusable segments with the reasons, to which this attempt adds
+     * @param salvages true to restore the remains of unusable segments
+     * @throws CorruptBackupTargetException if a segment is unusable
+     * @throws BrokenDeltaChainException if the deltas end too early
+     */
+    RestoreResult run(
+            long untilMillis, String requiredId, Map<SegmentCopy, String> corrupt, boolean salvages)
+            throws IOException {
+        boolean hasDeltas = BaseBackupCopier.hasDeltas(manifest, untilMillis);
+        RestoreResult result;
+        try (BaseBackupCopier base =
+                        new BaseBackupCopier(
+                                source, manifest, untilMillis, device, settings, listener);
+                PreArchiveTombstoneApplier early =
+                        new PreArchiveTombstoneApplier(
+                                source, manifest, device, deletions, hasDeltas, shardRecords())) {
+            StandbySegmentSet prepared = base.prepared();
+            result =
+                    base.run(
+                            corrupt,
+                            salvages,
+                            segment -> {
+                                prepared.verifyAndForget(segment);
+                                return early.applyTo(segment);
+                            },
+                            (segments, cold) -> {
+                                var _ = segments.copy();
+                                if (salvages) {
+                                    recordCorruption(corrupt);
+                                }
+                                if (hasDeltas || salvages) {
+                                    applyDeltas(segments, untilMillis, requiredId);
+                                } else {
+                                    removeMisplacedPartitions(segments.rewritingDevice());
+                                    removeUncommittedEntries(segments.rewritingDevice());
+                                }
+                                return build(segments, prepared, early, cold);
+                            });
+            prepared.forgetAll();
+        }
+        new RestoreDirectory(device).finish();
+        return result;
+    }
+
+    /** The store that receives the tombstones needs most of the heap. */
+    private int shardRecords() {
+        return Math.ceilDiv(source.maxTombstones(), 4);
+    }
+
+    private void recordCorruption(Map<SegmentCopy, String> corrupt) {
+        manifest =
+                manifest.mapSegments(copy ->
+                        corrupt.containsKey(copy)
+                                ? new SegmentCopy(
+                                        copy.bucketId(),
+                                        copy.segmentNumber(),
+                                        copy.file(),
+                                        copy.lengthBytes(),
+                                        /* sha256= */ "",
+                                        List.of(corrupt.get(copy)))
+                                : copy);
+    }
+
+    private void applyDeltas(SegmentRestorePipeline segments, long untilMillis, String requiredId)
+            throws IOException {
+        Map<SegmentCopy, SegmentCopy> originals = new HashMap<>();
+        BackupManifest base =
+                manifest.mapSegments(copy -> {
+                    SegmentCopy local = manifest.inStore(copy);
+                    originals.put(local, copy);
+                    return local;
+                });
+        // Unchanged segments keep their names, by which the search for later tombstones skips them.
+        manifest =
+                points.extend(
+                                BackupTarget.ofRestore(
+                                        segments.rewritingDevice(), segments.preview()),
+                                base,
+                                untilMillis,
+                                requiredId,
+                                listener)
+                        .mapSegments(copy -> originals.getOrDefault(copy, copy));
+        if (base.lags() && manifest.id().equals(base.id())) {
+            manifest = manifest.asLagging(); // even if the list of the partitions is lost
+        }
+        store = manifest.store();
+    }
+
+    /**
+     * Records the store as stopped since the backup. Otherwise its time-based retention policies,
+     * which may be outdated, would delete the restored events at the first startup.
+     */
+    private void recordTimeOfBackup() throws IOException {
+        List<Integer> segments = new ArrayList<>(Collections.nCopies(store.bucketCount(), 0));
+        for (SegmentCopy copy : manifest.segments()) {
+            segments.set(copy.bucketId(), copy.segmentNumber() + 1);
+        }
+        ClockJumpDetector.noteLook(device, Instant.parse(manifest.finishedAt()), segments);
+    }
+
+    private void removeMisplacedPartitions(Device segments) throws IOException {
+        long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+        BackupManifest local = manifest.mapSegments(manifest::inStore);
+        for (int bucketId = 0; bucketId < store.bucketCount(); bucketId++) {
+            Set<Integer> misplaced =
+                    MisplacedPartitionFinder.in(BackupTarget.ofRestore(device), local, bucketId);
+            if (!misplaced.isEmpty()) {
+                for (SegmentCopy copy : manifest.segmentsOf(bucketId)) {
+                    SegmentId id = manifest.idOf(copy);
+                    SegmentEraser eraser = new SegmentEraser(id, _ -> false, _ -> false);
+                    RestoreDirectory.rewrite(
+                            segments, id, copy.lengthBytes(), eraser.removing(misplaced), nowNanos);
+                }
+            }
+        }
+    }
+
+    private void removeUncommittedEntries(Device segments) throws IOException {
+        if (store.features().contains(FormatFeatures.REPLICAS)) {
+            long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+            List<String> removed = new UncommittedEntryRemover(segments, manifest).run(nowNanos);
+            hasRemovedEntries = !removed.isEmpty();
+            if (hasRemovedEntries) {
+                RemovedEntriesFile.write(device, removed);
+            }
+        }
+    }
+
+    /** Applies the later deletions, and writes all remaining files. */
+    private RestoreResult build(
+            SegmentRestorePipeline segments,
+            StandbySegmentSet prepared,
+            PreArchiveTombstoneApplier early,
+            ColdStorageMover cold)
+            throws IOException {
+        Map<Integer, String> offlineReasons;
+        try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
+            boolean hasErased = applyLaterErasures(spool, segments);
+            cold.onAllErasuresApplied();
+            offlineReasons = segments.finish(manifest);
+            if (hasErased || early.hasErased()) {
+                store =
+                        store.withAlso(
+                                FormatFeatures.ERASURES); // the backup may predate all erasures
+            }
+            if (settings.compresses() || prepared.hasCompressed()) {
+                store = store.withAlso(FormatFeatures.COMPRESSED);
+            }
+            if (store.features().contains(FormatFeatures.EXPIRED)) {
+                recordTimeOfBackup();
+            }
+            writeTombstones(spool, prepared, cold);
+            segments.completeMoves(); // of the store that has received the tombstones
+        }
+        manifest.damages()
+                .forEach(reason -> problems.add(new RestoreProblem.CorruptSegment(reason)));
+        offlineReasons.forEach(
+                (id, reason) -> problems.add(new RestoreProblem.OfflinePartition(id, reason)));
+        recordEarlyEnds();
+        new BucketsCreatedMarker(device).record();
+        HistoryIdFile.HISTORY.create(device);
+        if (settings.isDrill()) {
+            RestoreDrillArchiveGuard.mark(device, Instant.parse(manifest.finishedAt()));
+        }
+        if (deletions == PostBackupDeletionPolicy.NONE) {
+            SkippedErasuresMarkerFile.create(device);
+        }
+        Optional<String> coldDirectory = segments.coldDirectory();
+        if (coldDirectory.isPresent()) {
+            ArchiveOwnershipTransferMarker.create(device, device.outside(coldDirectory.get()));
+        }
+        return new RestoreResult(
+                manifest,
+                offlineReasons,
+                problems,
+                source.isPartial(manifest.id()),
+                segments.hasDeadlineRecords(),
+                prepared.isStandby(),
+                coldDirectory);
+    }
+
+    /** Returns true if any segment had erased contents. */
+    private boolean applyLaterErasures(TombstoneSpool spool, SegmentRestorePipeline pipeline)
+            throws IOException {
+        Device segments = pipeline.rewritingDevice();
+        PostBackupTombstoneScanner later =
+                new PostBackupTombstoneScanner(
+                        source, segments, manifest, listener, deletions, spool, problems::add);
+        later.scanAll();
+        return deletions != PostBackupDeletionPolicy.NONE
+                && new SpooledErasureApplier(spool, manifest, pipeline.preview(), listener)
+                        .applyTo(manifest.segments(), segments);
+    }
+
+    private void writeTombstones(
+            TombstoneSpool spool, StandbySegmentSet prepared, ColdStorageMover cold)
+            throws IOException {
+        Device unfinished = new IncompleteRestoreDevice(device);
+        store.write(unfinished);
+        TombstoneReplayer replayer = new TombstoneReplayer(spool, deletions, manifest, listener);
+        if (!replayer.prepare()) {
+            return;
+        }
+        prepared.forgetAll();
+        replayer.applyTo(unfinished, store, cold);
+    }
+
+    /** Makes the server rewind the consumers of the partitions that end early. */
+    private void recordEarlyEnds() throws IOException {
+        BackupPositions heads = new BackupPositions(manifest);
+        Map<Integer, Long> ends = new TreeMap<>();
+        Optional<String> unknownLag = points.unknownLagIn(manifest);
+        if (unknownLag.isPresent()) {
+            problems.add(
+                    new RestoreProblem.UnknownEarlyEnds(
+                            unknownLag.get(), /* isInLaterBackup= */ false));
+            manifest.partitions()
+                    .forEach(each -> ends.put(each.partitionId(), heads.endOf(each.partitionId())));
+        }
+        for (int id : points.laggingIn(manifest)) {
+            IncompletePartitionMarker.create(device, id);
+            problems.add(new RestoreProblem.EarlyEnd(id, heads.endOf(id)));
+            ends.put(id, heads.endOf(id));
+        }
+        // A checkpoint in one partition may be ahead of the events in another.
+        if (hasRemovedEntries || source.isPartial(manifest.id())) {
+            for (int id = 0; id < store.partitionCount(); id++) {
+                ends.put(id, heads.endOf(id));
+            }
+        }
+        if (!ends.isEmpty()) {
+            var _ = PendingRewind.create(device, ends);
+            points.optionForMoreThan(manifest)
+                    .map(RestoreProblem.LongerEarlierPoint::new)
+                    .ifPresent(problems::add);
+        }
+        if (deletions != PostBackupDeletionPolicy.NONE) {
+            points.laggingInNewest()
+                    .forEach(id -> problems.add(new RestoreProblem.LaggingErasures(id)));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.sierra.backup.restore;
+
+import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of the server that will run on a restored directory.
+ *
+ * @param coldDirectory {@code archive.directory}; null without cold storage
+ * @param isDrill true for a trial copy, which never writes to cold storage
+ */
+public record RestoreSettings(
+        SegmentCodec codec,
+        @Nullable String coldDirectory,
+        ArchiveGracePeriod timing,
+        boolean isDrill) {
+    /** Stores all segments on the local disk, in the format of the backup. */
+    public static final RestoreSettings DEFAULT =
+            new RestoreSettings(
+                    SegmentCodec.NONE,
+                    /* coldDirectory= */ null,
+                    ArchiveGracePeriod.DEFAULT,
+                    /* isDrill= */ false);
+
+    public boolean compresses() {
+        return codec != SegmentCodec.NONE;
+    }
+
+    public boolean mayArchive() {
+        return coldDirectory != null && !isDrill;
+    }
+
+    /** Returns true if a file is in the cold storage that this restore may use. */
+    boolean archivesTo(String file) {
+        return coldDirectory != null
+                && !isDrill
+                && Path.of(file).startsWith(Path.of(coldDirectory).toAbsolutePath());
+    }
+}

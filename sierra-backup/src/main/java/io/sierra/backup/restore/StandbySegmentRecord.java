@@ -1,0 +1,88 @@
+package io.sierra.backup.restore;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.sierra.storage.io.ChecksummedFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The <i>preparation record</i> with which a standby (a restore prepared in advance) notes that a
+ * sealed segment is ready: the segment and its indexes are durable, and indexing found no loss.
+ *
+ * @param sha256 the segment's checksum in the manifest
+ * @param nextSha256 the checksum of the next segment, whose header and checkpoint the indexes
+ *     depend on
+ * @param files the data file and the index files as stored, by name
+ */
+record StandbySegmentRecord(
+        @JsonProperty("sha256") String sha256,
+        @JsonProperty("next_sha256") String nextSha256,
+        @JsonProperty("index_version") int indexVersion,
+        @JsonProperty("compressed") boolean isCompressed,
+        @JsonProperty("users") boolean hasUsers,
+        @JsonProperty("deadlines") boolean hasDeadlineRecords,
+        @JsonProperty("files") Map<String, FileChecksum> files,
+        @JsonProperty("verified_at_millis") long verifiedAtMillis) {
+    private static final String DATA_FILE = "data.evts";
+
+    /** Shorter than any month. */
+    private static final long SCRUB_PERIOD_MILLIS = Duration.ofDays(28).toMillis();
+
+    private static final ObjectMapper JSON =
+            JsonMapper.builder()
+                    .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                    .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+                    .build();
+
+    /** Returns empty if the file is unreadable, corrupt or in the format of another release. */
+    static Optional<StandbySegmentRecord> read(Device device, String path) {
+        try {
+            return Optional.ofNullable(
+                            JSON.readValue(
+                                    ChecksummedFile.read(device, path), StandbySegmentRecord.class))
+                    .filter(found -> found.files.containsKey(DATA_FILE));
+        } catch (IOException _) {
+            return Optional.empty(); // the segment is verified and indexed again
+        }
+    }
+
+    void write(Device device, String path) throws IOException {
+        ChecksummedFile.write(device, path, JSON.writeValueAsBytes(this));
+    }
+
+    FileChecksum dataFile() {
+        return Objects.requireNonNull(files.get(DATA_FILE));
+    }
+
+    /**
+     * Returns true once in each period. Each segment's periods start at a time of its own, which
+     * spreads the scrub over all runs.
+     */
+    boolean isScrubDue(long nowMillis) {
+        return periodOf(nowMillis) != periodOf(verifiedAtMillis);
+    }
+
+    private long periodOf(long millis) {
+        long offset = Math.floorMod(sha256.hashCode(), SCRUB_PERIOD_MILLIS / 1_000) * 1_000;
+        return Math.floorDiv(millis - offset, SCRUB_PERIOD_MILLIS);
+    }
+
+    StandbySegmentRecord verifiedAt(long millis) {
+        return new StandbySegmentRecord(
+                sha256,
+                nextSha256,
+                indexVersion,
+                isCompressed,
+                hasUsers,
+                hasDeadlineRecords,
+                files,
+                millis);
+    }
+}

@@ -1,0 +1,9 @@
+package io.sierra.backup;
+
+/** Fails a backup in which a partition ends early. */
+public final class CompleteBackupListener implements BackupListener {
+    @Override
+    public void incomplete(String problem) {
+        throw new AssertionError(problem);
+    }
+}

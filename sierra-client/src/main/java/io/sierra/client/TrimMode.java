@@ -1,0 +1,13 @@
+package io.sierra.client;
+
+/** How a trim treats the events that a consumer group has yet to acknowledge. */
+public enum TrimMode {
+    /**
+     * The default. The trim waits briefly for the groups, and then removes nothing and throws a
+     * {@link RefusedException} with the code {@code UNACKED}.
+     */
+    WAIT_FOR_GROUPS,
+
+    /** The trim removes the events, and the groups never receive them. */
+    FORCE
+}

@@ -1,0 +1,59 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.RefusedException;
+import io.sierra.client.internal.connection.RetryingCommandSender;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.consumer.StreamPrefixes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A subscription's connection to one server node, together with the partitions and event names to
+ * read there, and the cursor that receives the events.
+ *
+ * @param partitions the partitions to read
+ * @param names the event names to read; empty for all
+ */
+record SubscriptionConnection(
+        RespConnection server,
+        List<Integer> partitions,
+        SubscriptionCursor cursor,
+        List<String> names) {
+    /** The longest time that a healthy node stays silent. */
+    static final int HEARTBEAT_MILLIS = 500;
+
+    void send(List<Object> words) throws IOException {
+        server.write(words);
+        server.flush();
+    }
+
+    /** Returns the options that select streams and event names. */
+    List<Object> filter(StreamPrefixes prefixes) {
+        List<Object> words = new ArrayList<>();
+        if (!prefixes.equals(StreamPrefixes.ALL)) {
+            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
+        }
+        if (!names.isEmpty()) {
+            words.addAll(List.of("NAMES", names.size()));
+            words.addAll(names);
+        }
+        return words;
+    }
+
+    RespValue requireSuccess(RespValue reply) throws IOException {
+        if (reply instanceof RespValue.Failed error) {
+            fail(error.message());
+        }
+        return reply;
+    }
+
+    /** Ends the subscription if the error is permanent, and otherwise causes a failover. */
+    void fail(String error) throws IOException {
+        if (RetryingCommandSender.isPermanent(error)) {
+            throw new RefusedException(error);
+        }
+        throw new IOException(error);
+    }
+}

@@ -1,0 +1,63 @@
+package io.sierra.cluster.healing;
+
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.storage.healing.HealingDonors;
+import io.sierra.storage.segment.EncodedEntry;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Encodes and decodes the messages with which a node fetches log entries from another node to
+ * repair a corrupt segment. Each message has a request number.
+ */
+public final class HealingMessages {
+    private static final int FOUND = 1;
+    private static final int UNAVAILABLE = 2;
+    private static final int EXPECTED_BYTES = 64;
+
+    private HealingMessages() {}
+
+    static byte[] encodeRequest(long number, HealingDonors.Request request) {
+        return begin(MessageKinds.HEALING_REQUEST, number)
+                .number(request.partitionId())
+                .number(request.logIndex())
+                .int64(request.digest())
+                .number(request.firstIndex())
+                .toBytes();
+    }
+
+    /** Decodes what follows the request number. */
+    static HealingDonors.Request decodeRequest(MessageReader in) {
+        return new HealingDonors.Request(
+                in.smallNumber(), in.number(), (int) in.int64(), in.number());
+    }
+
+    static byte[] encodeReply(long number, HealingDonors.Reply reply) {
+        MessageWriter out =
+                begin(MessageKinds.HEALING_REPLY, number)
+                        .code(FOUND)
+                        .number(reply.firstUncompactedTombstone());
+        out.list(reply.entries(), entry -> out.bytes(entry.frame()));
+        return out.toBytes();
+    }
+
+    static byte[] encodeFailure(long number, String reason) {
+        return begin(MessageKinds.HEALING_REPLY, number).code(UNAVAILABLE).text(reason).toBytes();
+    }
+
+    /** Decodes what follows the request number. Throws the donor's failure. */
+    static HealingDonors.Reply decodeReply(MessageReader in) throws IOException {
+        if (in.code() != FOUND) {
+            throw new IOException(in.text());
+        }
+        long firstUncompactedTombstone = in.number();
+        List<EncodedEntry> entries = in.list(() -> new EncodedEntry(in.bytes()));
+        return new HealingDonors.Reply(entries, firstUncompactedTombstone);
+    }
+
+    private static MessageWriter begin(byte kind, long number) {
+        return new MessageWriter(EXPECTED_BYTES).code(kind).int64(number);
+    }
+}

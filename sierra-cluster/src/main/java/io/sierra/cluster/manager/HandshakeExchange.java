@@ -1,0 +1,217 @@
+package io.sierra.cluster.manager;
+
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.NodeHealthReport;
+import io.sierra.cluster.membership.NodeIdentity;
+import io.sierra.cluster.membership.ProtocolVersionRange;
+import io.sierra.cluster.membership.SoftwareRelease;
+import io.sierra.cluster.membership.TopologyAgreement;
+import io.sierra.cluster.replica.ReplicaManager;
+import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Sends this node's {@link Handshake}, which describes its identity and settings, to the other
+ * nodes whenever it changes. Records the handshakes that they send, and logs incompatible nodes.
+ * Confined to the {@link ClusterThread}.
+ */
+final class HandshakeExchange {
+    private static final Logger LOG = LoggerFactory.getLogger(HandshakeExchange.class);
+
+    private final ClusterOptions options;
+    private final Handshake.Layout layout;
+    private final boolean isEmpty;
+    private final RestoreMarkerPropagator marks;
+    private final Device device;
+    private final Membership membership;
+    private final TopologyAgreement topology;
+    private final ReplicaManager replicas;
+    private final PeerTransport transport;
+    private final long startedAtMillis;
+
+    /** By node, the last logged reason for its incompatibility. */
+    private final Map<Integer, String> refusals = new HashMap<>();
+
+    private @Nullable Handshake announced;
+    private NodeHealthReport report = NodeHealthReport.NONE;
+    private NodeHealthReport sentReport = NodeHealthReport.NONE;
+
+    HandshakeExchange(
+            ClusterOptions options,
+            Handshake.Layout layout,
+            boolean isEmpty,
+            Device device,
+            Membership membership,
+            TopologyAgreement topology,
+            ReplicaManager replicas,
+            PeerTransport transport,
+            long startedAtMillis)
+            throws IOException {
+        this.startedAtMillis = startedAtMillis;
+        this.options = options;
+        this.layout = layout;
+        this.isEmpty = isEmpty;
+        this.marks = new RestoreMarkerPropagator(device);
+        this.device = device;
+        this.membership = membership;
+        this.topology = topology;
+        this.replicas = replicas;
+        this.transport = transport;
+    }
+
+    /** Returns the handshake that this node announced last. */
+    Handshake own() {
+        return Objects.requireNonNull(announced);
+    }
+
+    /** Sends the current state of this node to all other nodes. */
+    void announce() {
+        announced = hello();
+        sentReport = report;
+        transport.announce(topology.encode(announced, report));
+    }
+
+    /** Sets the report, and announces it at once if it can fence or release a process. */
+    void setReport(NodeHealthReport current) {
+        report = current;
+        if (!current.fence().equals(sentReport.fence())
+                || current.hasQuorum() != sentReport.hasQuorum()
+                || !current.claims().equals(sentReport.claims())) {
+            announce();
+        }
+    }
+
+    /** Announces other changes of the report, which are frequent while a large cluster starts. */
+    void announceIfChanged() {
+        if (!report.equals(sentReport)) {
+            announce();
+        }
+    }
+
+    private Handshake hello() {
+        boolean isFull = replicas.lackRoom();
+        Handshake.Room room = new Handshake.Room(0, 0, isFull);
+        try {
+            room = new Handshake.Room(device.usableBytes(), device.totalBytes(), isFull);
+        } catch (IOException e) {
+            LOG.debug("cannot determine the free disk space", e);
+        }
+        NodeIdentity identity = membership.identity();
+        return new Handshake(
+                identity.incarnation(),
+                identity.clusterId(),
+                isEmpty,
+                layout,
+                membership.wanted(),
+                membership.size(),
+                membership.resize(),
+                startedAtMillis,
+                room,
+                options.address().getHostString() + ":" + options.address().getPort(),
+                options.clientAddress(),
+                options.tlsAddress(),
+                options.version(),
+                ProtocolVersionRange.OWN,
+                knowledge());
+    }
+
+    private Handshake.Knowledge knowledge() {
+        Handshake.Knowledge features = membership.knowledge();
+        Set<String> known = new TreeSet<>(features.known());
+        known.addAll(marks.names());
+        return new Handshake.Knowledge(known, features.needed());
+    }
+
+    /**
+     * Gives an empty node the {@link RestoreMarkerPropagator} of a cluster. Call before the node
+     * joins.
+     */
+    void takeMarksOf(UUID cluster) throws IOException {
+        marks.clear();
+        for (int node : membership.known()) {
+            Handshake hello = Objects.requireNonNull(membership.helloOf(node));
+            if (cluster.equals(hello.clusterId())) {
+                marks.adopt(hello.knowledge().known());
+            }
+        }
+    }
+
+    /**
+     * Adopts the {@link RestoreMarkerPropagator} of a member, and returns true if this node's marks
+     * have changed.
+     */
+    boolean adoptMarksOf(int node, Handshake hello) {
+        if (!membership.isMember(node)) {
+            return false;
+        }
+        Set<String> before = marks.names();
+        try {
+            marks.adopt(hello.knowledge().known());
+        } catch (IOException e) {
+            LOG.error(
+                    "failed to save the marks of the cluster's restore in the data directory;"
+                            + " retrying at the next handshake",
+                    e);
+        }
+        if (marks.names().equals(before)) {
+            return false;
+        }
+        announce();
+        return true;
+    }
+
+    /** Passes a handshake to the membership; returns false if the node is incompatible. */
+    boolean onHello(int node, long incarnation, Handshake hello) {
+        boolean isNew = !membership.isUp(node);
+        Handshake before = membership.helloOf(node);
+        boolean isOtherRelease = before == null || !before.release().equals(hello.release());
+        String refusal = membership.onHello(node, incarnation, hello);
+        if (refusal != null) {
+            if (!refusal.equals(refusals.put(node, refusal))) {
+                // An empty node may be about to adopt the layout of the cluster.
+                LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
+                        .log(
+                                "node {} at {} cannot take part in the cluster: {}",
+                                node,
+                                hello.address(),
+                                refusal);
+            }
+        } else {
+            refusals.remove(node);
+            if (isNew) {
+                LOG.info("node {} joined the cluster at {}", node, hello.address());
+            }
+            if (isOtherRelease) {
+                logOtherRelease(node, hello.release());
+            }
+        }
+        return refusal == null;
+    }
+
+    private void logOtherRelease(int node, SoftwareRelease other) {
+        SoftwareRelease own = own().release();
+        if (!other.equals(own)) {
+            LOG.info(
+                    "node {} runs version {}, and this node runs {}; {}",
+                    node,
+                    other,
+                    own,
+                    other.protocol() < own.protocol()
+                            ? other.limitsBeside(own)
+                            : own.limitsBeside(other));
+        }
+    }
+}

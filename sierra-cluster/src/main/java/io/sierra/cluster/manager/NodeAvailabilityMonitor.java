@@ -1,0 +1,186 @@
+package io.sierra.cluster.manager;
+
+import io.sierra.cluster.consistency.ReadIndexClient;
+import io.sierra.cluster.health.BrokenLinkDetector;
+import io.sierra.cluster.health.CatchUpTracker;
+import io.sierra.cluster.health.ClusterConnectivity;
+import io.sierra.cluster.health.FlappingDetector;
+import io.sierra.cluster.membership.QuorumState;
+import io.sierra.cluster.membership.ReplicaFaultReport;
+import io.sierra.cluster.remote.PartitionMetadataCache;
+import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.status.DuplicateNodeProcess;
+import io.sierra.cluster.status.NodeAvailability;
+import io.sierra.cluster.status.ReplicaLogGapReport;
+import io.sierra.storage.engine.StoreEngine;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@link NodeAvailability} for a cluster node. It periodically updates the detectors for
+ * replication lag, broken links and unreachable leaders, and reports their findings.
+ */
+public final class NodeAvailabilityMonitor implements NodeAvailability {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeAvailabilityMonitor.class);
+
+    private static final long HANG_SECONDS = 10;
+
+    private final StoreEngine store;
+    private final Supplier<ReplicaLogGapReport> inventory;
+    private final PartitionMetadataCache known;
+    private final ClusterConnectivity connectivity;
+    private final BrokenLinkDetector links;
+    private final BooleanSupplier isStalled;
+    private final QuorumTracker quorums;
+    private final Supplier<MembershipSnapshot> snapshot;
+    private final CatchUpTracker catchUp;
+    private final FlappingDetector flapping = new FlappingDetector();
+    private final LeaderWaitLogger waits;
+    private final ClusterThread thread;
+
+    /** The partitions whose leader was not heard at the last tick. */
+    private List<Integer> unheard;
+
+    private List<Integer> heardNodes = List.of();
+
+    public NodeAvailabilityMonitor(
+            StoreEngine store,
+            Supplier<ReplicaLogGapReport> inventory,
+            PartitionMetadataCache known,
+            ClusterConnectivity connectivity,
+            BrokenLinkDetector links,
+            ReadIndexClient readIndex,
+            BooleanSupplier isStalled,
+            QuorumTracker quorums,
+            Supplier<MembershipSnapshot> snapshot,
+            ClusterThread thread,
+            LongSupplier nanoClock) {
+        this.thread = thread;
+        this.quorums = quorums;
+        this.snapshot = snapshot;
+        this.store = store;
+        this.inventory = inventory;
+        this.known = known;
+        this.connectivity = connectivity;
+        this.links = links;
+        this.isStalled = isStalled;
+        this.unheard = partitions().boxed().toList();
+        this.waits =
+                new LeaderWaitLogger(
+                        connectivity::hears,
+                        this::quorumOf,
+                        (level, text) -> LOG.atLevel(level).log(text),
+                        nanoClock.getAsLong());
+        this.catchUp =
+                new CatchUpTracker(
+                        store.partitioning().partitionCount(),
+                        connectivity::hearsLeader,
+                        id ->
+                                known.isHere(id) && !known.offline().contains(id)
+                                        ? known.viewOf(id)
+                                        : ReplicaStateSnapshot.UNKNOWN,
+                        readIndex::find,
+                        this::replicatedEnd,
+                        nanoClock);
+    }
+
+    private long replicatedEnd(int partitionId) {
+        boolean isInUse =
+                known.isHere(partitionId)
+                        && !known.offline().contains(partitionId)
+                        && !isStalled.getAsBoolean();
+        return isInUse ? store.reader().watermark(partitionId) : Long.MAX_VALUE;
+    }
+
+    /**
+     * Must be called several times per second, from one thread.
+     *
+     * @param isSteady whether the partitions need no new check unless a node has come or gone
+     */
+    void onTick(long nowNanos, MembershipSnapshot nodes, boolean isSteady) {
+
+        connectivity.onTick(nowNanos);
+        boolean hearsMajority = connectivity.hearsMajority();
+        List<Integer> heard = nodes.voters().stream().filter(connectivity::hears).toList();
+        if (isSteady && heard.equals(heardNodes)) {
+            catchUp.onSteadyTick(hearsMajority, unheard);
+        } else {
+            heardNodes = heard;
+            catchUp.onTick(hearsMajority);
+            unheard = partitions().filter(id -> !connectivity.hearsLeader(id)).boxed().toList();
+        }
+        waits.onTick(nowNanos, nodes, unheard);
+        links.setFlapping(
+                nowNanos, flapping.update(nowNanos, hearsMajority, connectivity.isNodeSilent()));
+        // A replica that is loading or offline misses its leader regardless of the network.
+        List<Integer> missed = unheard.stream().filter(id -> store.failureOf(id) == null).toList();
+        links.onTick(nowNanos, missed, unheard.isEmpty() && !isStalled.getAsBoolean());
+    }
+
+    boolean hearsAllLeaders() {
+        return unheard.isEmpty();
+    }
+
+    @Override
+    public boolean isCatchingUp(int partitionId) {
+        return catchUp.isCatchingUp(partitionId);
+    }
+
+    @Override
+    public String hang() {
+        long seconds = thread.overdue().toSeconds();
+        return seconds < HANG_SECONDS
+                ? ""
+                : "the cluster thread has been stuck for %d seconds".formatted(seconds);
+    }
+
+    @Override
+    public String brokenLink() {
+        return links.problem();
+    }
+
+    @Override
+    public List<QuorumState> quorums() {
+        MembershipSnapshot nodes = snapshot.get();
+        return nodes.clusterId() == null || nodes.fence() != null
+                ? List.of()
+                : partitions().mapToObj(id -> quorums.quorumOf(id, nodes.running())).toList();
+    }
+
+    public QuorumState quorumOf(int partitionId) {
+        return quorums.quorumOf(partitionId, snapshot.get().running());
+    }
+
+    @Override
+    public List<ReplicaFaultReport> replicaProblems() {
+        QuorumTracker.Members running = snapshot.get().running();
+        return running.byNode().keySet().stream()
+                .sorted()
+                .flatMap(node -> running.reportOf(node).problemsOf(node).stream())
+                .toList();
+    }
+
+    @Override
+    public ReplicaLogGapReport inventory() {
+        return inventory.get();
+    }
+
+    @Override
+    public List<DuplicateNodeProcess> duplicates() {
+        return snapshot.get().duplicates();
+    }
+
+    @Override
+    public List<Integer> unconfirmedReplicas() {
+        return partitions().filter(known::isUnconfirmed).boxed().toList();
+    }
+
+    private IntStream partitions() {
+        return IntStream.range(0, store.partitioning().partitionCount());
+    }
+}

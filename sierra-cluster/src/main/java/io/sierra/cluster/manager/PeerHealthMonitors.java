@@ -1,0 +1,179 @@
+package io.sierra.cluster.manager;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.health.BrokenLinkDetector;
+import io.sierra.cluster.health.ClockSkewEstimator;
+import io.sierra.cluster.health.ClusterConnectivity;
+import io.sierra.cluster.health.Heartbeat;
+import io.sierra.cluster.health.HeartbeatMonitor;
+import io.sierra.cluster.health.NodeHealthMonitor;
+import io.sierra.cluster.health.ReplicationLagTracker;
+import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.partition.ElectionTerms;
+import io.sierra.cluster.remote.PartitionMetadataCache;
+import io.sierra.cluster.replica.ReplicaManager;
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.storage.deadline.DeadlineClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges heartbeats with the other nodes, and holds the monitors that the heartbeats feed:
+ * liveness, broken links, overload, replication lag, clock skew and the user list.
+ */
+public final class PeerHealthMonitors {
+    private final int ownNode;
+    private final PeerTransport transport;
+    private final Supplier<MembershipSnapshot> nodes;
+    private final HeartbeatMonitor heartbeats;
+    private final ClusterConnectivity connectivity;
+    private final BrokenLinkDetector links;
+    private final NodeHealthMonitor health;
+    private final ReplicationLagTracker lags = new ReplicationLagTracker(ElectionTerms.MAX_NODES);
+    private final ClockSkewEstimator clocks;
+    private final PartitionMetadataCache known;
+    private final UserListTracker userList;
+
+    public PeerHealthMonitors(
+            ClusterOptions options,
+            PartitionMetadataCache known,
+            ReplicaManager replicas,
+            PeerTransport transport,
+            ClockSkewEstimator clocks,
+            Supplier<MembershipSnapshot> nodes,
+            NodeRuntime runtime) {
+        this.ownNode = options.nodeIndex();
+        this.transport = transport;
+        this.clocks = clocks;
+        this.nodes = nodes;
+        this.known = known;
+        this.heartbeats =
+                new HeartbeatMonitor(
+                        ElectionTerms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
+        this.connectivity =
+                new ClusterConnectivity(
+                        ownNode,
+                        known,
+                        heartbeats,
+                        () -> nodes.get().voters(),
+                        (peer, id) -> nodes.get().running().isOffline(peer, id),
+                        options.patience(),
+                        runtime::nanoTime);
+        this.links = new BrokenLinkDetector(heartbeats::isHeard, runtime.nanoTime());
+        this.health =
+                new NodeHealthMonitor(
+                        ownNode,
+                        heartbeats::isHeard,
+                        replicas::allowDormancy,
+                        replicas::setClusterOverloaded,
+                        runtime.nanoTime());
+        heartbeats.tolerate(health::isOverloaded);
+        this.userList =
+                new UserListTracker(
+                        ownNode,
+                        this::possibleVoters,
+                        heartbeats::isHeard,
+                        this::sendHeartbeats,
+                        options.patience(),
+                        runtime.nanoClock());
+    }
+
+    /**
+     * Returns the nodes that hold replicas. A node that has restarted alone knows only the voters
+     * of its own partitions, and must not take those for the whole cluster.
+     */
+    private Set<Integer> possibleVoters() {
+        MembershipSnapshot snapshot = nodes.get();
+        if (snapshot.voters().size() == snapshot.members().size()) {
+            return snapshot.voters();
+        }
+        boolean knowsAllVoters =
+                IntStream.range(0, known.partitionCount())
+                        .noneMatch(id -> known.viewOf(id).voters().isEmpty());
+        return knowsAllVoters
+                ? known.allVoters()
+                : snapshot.members().stream().map(ClusterStatus.Member::index).collect(toSet());
+    }
+
+    private void sendHeartbeats() {
+        nodes.get().thatAreUp().stream()
+                .filter(node -> node != ownNode)
+                .forEach(this::sendHeartbeat);
+    }
+
+    private void sendHeartbeat(int node) {
+        // First, because the receiver takes the other fields to be no older than the timestamps.
+        Heartbeat.Timestamps timestamps = clocks.timestampsFor(node);
+        Heartbeat heartbeat =
+                new Heartbeat(
+                        lags.get(ownNode),
+                        links.ownReach(),
+                        health.ownHealth(),
+                        userList.ownVersion(),
+                        timestamps);
+        var _ = transport.send(node, heartbeat.encode());
+    }
+
+    public void onHeartbeat(int node, Heartbeat heartbeat) {
+        clocks.onHeartbeat(node, heartbeat.timestamps());
+        lags.set(node, heartbeat.lag());
+        health.onHeartbeat(node, heartbeat.health());
+        links.onHeartbeat(node, heartbeat.reach());
+        userList.onHeartbeat(
+                node, heartbeat.usersVersion(), clocks.maxAgeNanos(heartbeat.timestamps()));
+    }
+
+    /** See {@link DeadlineClock.Peers}. */
+    public @Nullable List<Long> peerClocks() {
+        MembershipSnapshot snapshot = nodes.get();
+        List<Long> offsets = new ArrayList<>();
+        boolean hasPeers = snapshot.replicationFactor() > 1 && snapshot.voters().size() > 1;
+        for (ClusterStatus.Member node : snapshot.members()) {
+            if (node.index() != ownNode) {
+                Long ahead =
+                        clocks.recentAheadMillis(
+                                node.index(), DeadlineClock.MAX_MEASUREMENT_AGE_MILLIS);
+                hasPeers |= heartbeats.isHeard(node.index());
+                if (ahead != null) {
+                    offsets.add(ahead);
+                }
+            }
+        }
+        return hasPeers && offsets.isEmpty() ? null : offsets;
+    }
+
+    public HeartbeatMonitor heartbeats() {
+        return heartbeats;
+    }
+
+    public ClusterConnectivity connectivity() {
+        return connectivity;
+    }
+
+    public BrokenLinkDetector links() {
+        return links;
+    }
+
+    public UserListTracker userList() {
+        return userList;
+    }
+
+    NodeHealthMonitor health() {
+        return health;
+    }
+
+    ReplicationLagTracker lags() {
+        return lags;
+    }
+
+    ClockSkewEstimator clocks() {
+        return clocks;
+    }
+}

@@ -1,0 +1,121 @@
+package io.sierra.cluster.manager;
+
+import io.sierra.cluster.membership.Handshake;
+import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.SkippedErasuresMarkerFile;
+import java.io.IOException;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the marker files of a restore from backup to all members of the restored cluster, so that
+ * they outlive the restored node. A marker records that the restore was a test (a drill), or that
+ * it undid erasures. The markers travel among the known features of a {@link Handshake}. Confined
+ * to the {@link ClusterThread}.
+ *
+ * <p>A cluster stems from at most one restore, so its {@link Drill} only advances, and the latest
+ * state of any member wins.
+ */
+final class RestoreMarkerPropagator {
+    /** Exists once this node has known of a drill, so that a missing mark means a promotion. */
+    private static final String WITNESS = "cluster.drill";
+
+    /** Always announced: a restore drill on 0.10.0 rejects an empty node without this name. */
+    private static final String ADOPTS_MARKS = "restore-marks";
+
+    /** Announced for any mark, including the local mark that release 0.8.0 has stored. */
+    private static final String MARKED = "restore-drill";
+
+    private static final String RUNNING = "restore-drill-running";
+    private static final String PROMOTED = "restore-drill-promoted";
+    private static final String AS_IT_WAS = "restore-as-it-was";
+
+    private enum Drill {
+        NONE,
+        RUNNING,
+        PROMOTED
+    }
+
+    private final Device device;
+    private final boolean hasOlderMark;
+    private Drill drill;
+    private boolean isAsItWas;
+
+    RestoreMarkerPropagator(Device device) throws IOException {
+        this.device = device;
+        this.isAsItWas = SkippedErasuresMarkerFile.isIn(device);
+        boolean isRunning = RestoreDrillArchiveGuard.isMarkedForCluster(device);
+        this.hasOlderMark = !isRunning && RestoreDrillArchiveGuard.isMarked(device);
+        if (isRunning) {
+            createWitness(device);
+            this.drill = Drill.RUNNING;
+        } else {
+            this.drill = device.exists(WITNESS) ? Drill.PROMOTED : Drill.NONE;
+        }
+    }
+
+    /** Returns the names that this node announces. */
+    Set<String> names() {
+        Set<String> names = new TreeSet<>(Set.of(ADOPTS_MARKS));
+        if (hasOlderMark || drill == Drill.RUNNING) {
+            names.add(MARKED);
+        }
+        if (drill != Drill.NONE) {
+            names.add(drill == Drill.RUNNING ? RUNNING : PROMOTED);
+        }
+        if (isAsItWas) {
+            names.add(AS_IT_WAS);
+        }
+        return names;
+    }
+
+    /** Returns true if the sender has a drill mark that the other members do not adopt. */
+    static boolean hasLocalDrillMark(@Nullable Handshake hello) {
+        return hello != null
+                && hello.knowledge().known().contains(MARKED)
+                && !hello.knowledge().known().contains(RUNNING);
+    }
+
+    /** Durably adopts the marks among the names that the other members announce. */
+    void adopt(Set<String> announced) throws IOException {
+        if (!isAsItWas && announced.contains(AS_IT_WAS)) {
+            SkippedErasuresMarkerFile.create(device);
+            isAsItWas = true;
+        }
+        if (drill != Drill.PROMOTED && announced.contains(PROMOTED)) {
+            RestoreDrillArchiveGuard.unmark(device);
+            createWitness(device);
+            drill = Drill.PROMOTED;
+        } else if (drill == Drill.NONE && announced.contains(RUNNING)) {
+            RestoreDrillArchiveGuard.mark(device); // first, or a crash would look like a promotion
+            createWitness(device);
+            drill = Drill.RUNNING;
+        }
+    }
+
+    /**
+     * Deletes the files that record a restore drill or a restore that undid erasures. A node
+     * without data calls this before it joins a cluster, whose members would otherwise adopt that
+     * state.
+     */
+    void clear() throws IOException {
+        if (drill == Drill.NONE && !isAsItWas) {
+            return;
+        }
+        device.delete(WITNESS);
+        device.syncDirectory(""); // first, or a crash would look like a promotion
+        device.delete(SkippedErasuresMarkerFile.PATH);
+        RestoreDrillArchiveGuard.unmark(device);
+        drill = Drill.NONE;
+        isAsItWas = false;
+    }
+
+    private static void createWitness(Device device) throws IOException {
+        if (!device.exists(WITNESS)) {
+            AtomicFile.write(device, WITNESS, new byte[0]);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.sierra.cluster.node;
+
+import io.sierra.cluster.health.Heartbeat;
+import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.cluster.transport.PeerTransport;
+import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
+
+/**
+ * Passes each message from another node to the component that handles its kind, which is the first
+ * byte. Apart from handshakes, messages from nodes that are not admitted to the cluster are
+ * dropped. Runs on the threads of the transport.
+ */
+final class PeerMessageDispatcher implements PeerTransport.Listener {
+    private final ClusterComponents components;
+    private final LongSupplier nanoClock;
+
+    PeerMessageDispatcher(ClusterComponents components, LongSupplier nanoClock) {
+        this.components = components;
+        this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public void onHello(int node, long incarnation, byte[] hello) {
+        components.manager.onHello(node, incarnation, hello);
+    }
+
+    @Override
+    public void onMessage(int node, long incarnation, byte[] message) {
+        if (message.length == 0 || !components.manager.isAdmitted(node, incarnation)) {
+            return;
+        }
+        components.monitors.heartbeats().onMessage(node, nanoClock.getAsLong());
+        switch (message[0]) {
+            case MessageKinds.HEARTBEAT ->
+                    components.monitors.onHeartbeat(node, Heartbeat.decode(message));
+            case MessageKinds.PROTOCOL_AGREEMENT -> components.manager.onProtocolAgreement(message);
+            case MessageKinds.FIND_TERMS,
+                    MessageKinds.TERMS,
+                    MessageKinds.FIND_END,
+                    MessageKinds.END ->
+                    components.readIndex.onMessage(node, message);
+            case MessageKinds.PAUSE,
+                    MessageKinds.PAUSED,
+                    MessageKinds.GO_ON,
+                    MessageKinds.SURE,
+                    MessageKinds.REFUSED ->
+                    components.snapshots.onMessage(node, ByteBuffer.wrap(message));
+            case MessageKinds.METADATA, MessageKinds.READ, MessageKinds.READ_ANSWER ->
+                    components.remote.onMessage(node, message);
+            case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
+                    components.router.onMessage(node, message);
+            case MessageKinds.HEALING_REQUEST, MessageKinds.HEALING_REPLY ->
+                    components.healing.onMessage(node, message);
+            case MessageKinds.RECOVERY -> components.recovery.onMessage(node, message);
+            case MessageKinds.CLONE_REQUEST, MessageKinds.CLONE_REPLY ->
+                    components.cloning.onMessage(node, message);
+            default -> {
+                if (!components.cloning.isPending()) { // rule N1
+                    components.replicas.onMessages(node, ByteBuffer.wrap(message));
+                }
+            }
+        }
+    }
+
+    @Override
+    public void onSuspected(int node) {
+        components.monitors.heartbeats().onGone(node);
+        // A false suspicion is harmless, because elections start with a pre-vote.
+        components.replicas.onNodeGone(node);
+    }
+
+    @Override
+    public void onGone(int node, long incarnation) {
+        components.manager.onGone(node, incarnation);
+    }
+}

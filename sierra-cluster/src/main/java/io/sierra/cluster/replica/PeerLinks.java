@@ -1,8 +1,0 @@
-package io.sierra.cluster.replica;
-
-/** Sends messages to other nodes. Never blocks; messages may get lost. */
-@FunctionalInterface
-public interface PeerLinks {
-    /** Queues encoded replication messages for a node, and takes ownership of the array. */
-    void send(int node, byte[] messages);
-}

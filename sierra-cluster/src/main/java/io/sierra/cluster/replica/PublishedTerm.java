@@ -1,0 +1,21 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.partition.Member;
+import io.sierra.storage.bucket.BucketStore;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a {@link TermReport} that rarely changes. A replica publishes it before sending any
+ * message that depends on it, so that other threads can report without waking the replica.
+ *
+ * @param store supplies the end, which it publishes before any reply or message reveals that end
+ */
+record PublishedTerm(Member member, long term, List<Member> voters, BucketStore store) {
+    /** Returns null if the store has failed, because its end then no longer follows the commits. */
+    @Nullable TermReport report(int partitionId) {
+        long end = store.watermark(partitionId).end();
+        boolean isIntact = store.failure() == null && store.damageOf(partitionId) == null;
+        return isIntact ? new TermReport(member, term, voters, end) : null;
+    }
+}

@@ -1,0 +1,79 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.partition.Member;
+import io.sierra.storage.concurrent.Published;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the current leader and the latest state snapshot of each local replica. The writer threads
+ * that own the replicas publish them here for other threads to read. Thread-safe.
+ */
+public final class ReplicaStateTable {
+    /** Sentinel node index: no leader is known. */
+    public static final int NOBODY = -1;
+
+    private final AtomicIntegerArray leaders;
+    private final AtomicReferenceArray<ReplicaStateSnapshot> views;
+    private final AtomicReferenceArray<@Nullable PublishedTerm> terms;
+    private final AtomicLong version = new AtomicLong();
+    @Published private volatile IntConsumer onLeaderChanged = _ -> {};
+
+    public ReplicaStateTable(int partitionCount) {
+        leaders = new AtomicIntegerArray(partitionCount);
+        views = new AtomicReferenceArray<>(partitionCount);
+        terms = new AtomicReferenceArray<>(partitionCount);
+        for (int id = 0; id < partitionCount; id++) {
+            leaders.set(id, NOBODY);
+            views.set(id, ReplicaStateSnapshot.UNKNOWN);
+        }
+    }
+
+    /** Sets the listener that receives a partition id whenever its leader changes or is lost. */
+    public void onLeaderChanged(IntConsumer listener) {
+        onLeaderChanged = listener;
+    }
+
+    /** Index of the node that leads a partition, or {@link #NOBODY}. */
+    public int leaderOf(int partitionId) {
+        return leaders.get(partitionId);
+    }
+
+    /** Returns the most recently published state of a partition. */
+    public ReplicaStateSnapshot viewOf(int partitionId) {
+        return views.get(partitionId);
+    }
+
+    /** Returns the local replica's current report; null if it is loading, offline or fenced. */
+    public @Nullable TermReport reportOf(int partitionId) {
+        PublishedTerm published = terms.get(partitionId);
+        return published == null ? null : published.report(partitionId);
+    }
+
+    void setTerm(int partitionId, @Nullable PublishedTerm term) {
+        if (!Objects.equals(term, terms.get(partitionId))) {
+            terms.set(partitionId, term);
+        }
+    }
+
+    void setLeader(int partitionId, @Nullable Member leader) {
+        leaders.set(partitionId, leader == null ? NOBODY : leader.node());
+        version.incrementAndGet();
+        onLeaderChanged.accept(partitionId);
+    }
+
+    public void setView(int partitionId, ReplicaStateSnapshot view) {
+        if (!view.differsOnlyByCommits(views.getAndSet(partitionId, view))) {
+            version.incrementAndGet();
+        }
+    }
+
+    /** Returns a number that grows after each change other than ordinary commits. */
+    public long version() {
+        return version.get();
+    }
+}

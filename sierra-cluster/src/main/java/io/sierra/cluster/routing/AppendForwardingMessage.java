@@ -1,0 +1,97 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.cluster.transport.MessageKinds;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.AppendResult;
+import java.nio.BufferUnderflowException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A message of append forwarding: an append that a node sends to a partition's leader, or a batch
+ * of the leader's responses.
+ */
+sealed interface AppendForwardingMessage {
+    /**
+     * An append forwarded to the leader.
+     *
+     * @param series identifies a run of appends that the leader must store in order
+     * @param step position of this append in its series, see {@link AppendOrderGuard}
+     * @param number sequence number of the append in the sender's {@link AppendQueue}
+     * @param reportsIdConflictLast true to report other errors before an event id conflict. The
+     *     flag is the last field and is omitted if false.
+     */
+    record Append(
+            long series,
+            long step,
+            long number,
+            Command.Write command,
+            boolean reportsIdConflictLast)
+            implements AppendForwardingMessage {
+        byte[] toBytes() {
+            MessageWriter out = new MessageWriter(ForwardedAppendCodec.lengthBytes(command));
+            out.code(MessageKinds.APPEND).int64(series).number(step).number(number);
+            ForwardedAppendCodec.write(command, out);
+            if (reportsIdConflictLast) {
+                out.code(1);
+            }
+            return out.toBytes();
+        }
+    }
+
+    /** A batch of responses, which extends to the end of the message. */
+    record ResponseBatch(List<Response> answers) implements AppendForwardingMessage {}
+
+    /**
+     * The response to the {@link Append} with the given series and number.
+     *
+     * @param revealedEnd exclusive end of the sequences that the result reveals; 0 if it reveals
+     *     none
+     */
+    record Response(
+            int partitionId, long series, long number, long revealedEnd, AppendResult result) {
+        /** Appends this response to a {@link ResponseBatch} whose type byte is written. */
+        void write(MessageWriter out) {
+            out.number(partitionId).int64(series).number(number).number(revealedEnd);
+            AppendResultCodec.write(result, out);
+        }
+
+        private static Response read(MessageReader in) {
+            return new Response(
+                    in.smallNumber(),
+                    in.int64(),
+                    in.number(),
+                    in.number(),
+                    AppendResultCodec.read(in));
+        }
+    }
+
+    /** Decodes a message; throws {@link IllegalArgumentException} if it is malformed or unknown. */
+    static AppendForwardingMessage read(byte[] message) {
+        MessageReader in = new MessageReader(message);
+        try {
+            int code = in.code();
+            return switch (code) {
+                case MessageKinds.APPEND ->
+                        new Append(
+                                in.int64(),
+                                in.number(),
+                                in.number(),
+                                ForwardedAppendCodec.read(in),
+                                in.hasMore() && in.code() == 1);
+                case MessageKinds.APPEND_ANSWERS -> new ResponseBatch(readAnswers(in));
+                default -> throw MessageReader.unknown("message", code);
+            };
+        } catch (BufferUnderflowException e) {
+            throw new IllegalArgumentException("the message is truncated", e);
+        }
+    }
+
+    private static List<Response> readAnswers(MessageReader in) {
+        List<Response> answers = new ArrayList<>();
+        while (in.hasMore()) {
+            answers.add(Response.read(in));
+        }
+        return answers;
+    }
+}

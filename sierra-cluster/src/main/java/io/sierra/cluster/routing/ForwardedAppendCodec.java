@@ -1,0 +1,106 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.id.PartitionKey;
+import java.util.List;
+
+/** Encodes and decodes the append commands that a node forwards to a partition's leader. */
+final class ForwardedAppendCodec {
+    private static final int APPEND = 1;
+    private static final int APPEND_MANY = 2;
+
+    /** Like {@link #APPEND_MANY}, but with stream conditions before the events. */
+    private static final int APPEND_CHECKED = 3;
+
+    private static final int WITHOUT_ID = 0;
+    private static final int WITH_ID = 1;
+
+    /** Upper bound on the encoded size of an event, excluding name, payload and metadata. */
+    private static final int EVENT_BYTES = 160;
+
+    private ForwardedAppendCodec() {}
+
+    /** Returns a generous estimate of the number of bytes that {@link #write} produces. */
+    static int lengthBytes(Command.Write command) {
+        long length = EVENT_BYTES * (1L + command.checks().size());
+        for (NewEvent event : command.events()) {
+            length += EVENT_BYTES;
+            length += (long) event.name().length + event.payload().length + event.metadata().length;
+        }
+        return Math.toIntExact(length);
+    }
+
+    static void write(Command.Write command, MessageWriter out) {
+        switch (command) {
+            case Command.Append(PartitionKey key, NewEvent event) -> {
+                out.code(APPEND).partitionKey(key);
+                write(event, out);
+            }
+            case Command.AppendMany(
+                            PartitionKey key,
+                            List<NewEvent> events,
+                            List<StreamCheck> checks) -> {
+                out.code(checks.isEmpty() ? APPEND_MANY : APPEND_CHECKED).partitionKey(key);
+                if (!checks.isEmpty()) {
+                    out.list(checks, check -> write(check, out));
+                }
+                out.list(events, event -> write(event, out));
+            }
+        }
+    }
+
+    static Command.Write read(MessageReader in) {
+        int code = in.code();
+        return switch (code) {
+            case APPEND -> new Command.Append(in.partitionKey(), readEvent(in));
+            case APPEND_MANY -> new Command.AppendMany(in.partitionKey(), readEvents(in));
+            case APPEND_CHECKED -> {
+                PartitionKey key = in.partitionKey();
+                List<StreamCheck> checks = readChecks(in);
+                yield new Command.AppendMany(key, readEvents(in), checks);
+            }
+            default -> throw MessageReader.unknown("append", code);
+        };
+    }
+
+    private static void write(StreamCheck check, MessageWriter out) {
+        out.streamId(check.streamId())
+                .expectedVersion(check.expectedVersion())
+                .number(check.eventsBefore());
+    }
+
+    private static List<StreamCheck> readChecks(MessageReader in) {
+        return in.list(
+                () -> new StreamCheck(in.streamId(), in.expectedVersion(), in.smallNumber()));
+    }
+
+    private static List<NewEvent> readEvents(MessageReader in) {
+        return in.list(() -> readEvent(in));
+    }
+
+    private static void write(NewEvent event, MessageWriter out) {
+        out.streamId(event.streamId()).bytes(event.name());
+        if (event.id() == null) {
+            out.code(WITHOUT_ID);
+        } else {
+            out.code(WITH_ID).eventId(event.id());
+        }
+        out.expectedVersion(event.expectedVersion())
+                .int64(event.timestampMillis())
+                .bytes(event.payload())
+                .bytes(event.metadata());
+    }
+
+    private static NewEvent readEvent(MessageReader in) {
+        return new NewEvent(
+                in.streamId(),
+                in.bytes(),
+                in.code() == WITHOUT_ID ? null : in.eventId(),
+                in.expectedVersion(),
+                in.int64(),
+                in.bytes(),
+                in.bytes());
+    }
+}

@@ -1,0 +1,53 @@
+package io.sierra.cluster.status;
+
+import io.sierra.cluster.membership.QuorumState;
+import io.sierra.cluster.membership.ReplicaFaultReport;
+import java.util.List;
+
+/**
+ * Reports the conditions that keep a running cluster node from serving fully, such as replication
+ * lag, a broken network link, a lost quorum or a corrupt replica. Thread-safe; never blocks.
+ */
+public interface NodeAvailability {
+    /** The availability of a standalone node. */
+    NodeAvailability STANDALONE = new NodeAvailability() {};
+
+    /** Returns true until local readers are known to be close to the partition's leader. */
+    default boolean isCatchingUp(int partitionId) {
+        return false;
+    }
+
+    /** Describes a network fault that clients can avoid at another node; empty if there is none. */
+    default String brokenLink() {
+        return "";
+    }
+
+    /** Describes a hang of the cluster thread; empty while that thread runs. */
+    default String hang() {
+        return "";
+    }
+
+    /** Returns the quorums by partition id; empty if this node is fenced or has no cluster. */
+    default List<QuorumState> quorums() {
+        return List.of();
+    }
+
+    /** Returns the corruption and the offline replicas of all running nodes. */
+    default List<ReplicaFaultReport> replicaProblems() {
+        return List.of();
+    }
+
+    /** Returns which events this node's replicas have. */
+    default ReplicaLogGapReport inventory() {
+        return ReplicaLogGapReport.INTACT;
+    }
+
+    default List<DuplicateNodeProcess> duplicates() {
+        return List.of();
+    }
+
+    /** Returns the partitions whose local files are not served, because they may be outdated. */
+    default List<Integer> unconfirmedReplicas() {
+        return List.of();
+    }
+}

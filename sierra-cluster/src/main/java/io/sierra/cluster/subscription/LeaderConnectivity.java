@@ -1,0 +1,51 @@
+package io.sierra.cluster.subscription;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reports whether this node is in contact with the partition leaders, so that a subscription can
+ * tell a quiet partition from an isolated node. Thread-safe.
+ */
+public interface LeaderConnectivity {
+    /** Result of {@link #firstUnheard} if the node receives all new events. */
+    int COMPLETE = -1;
+
+    /** The connectivity of a standalone node, which is always complete. */
+    LeaderConnectivity ALONE =
+            new LeaderConnectivity() {
+                @Override
+                public int firstUnheard(int[] partitionIds) {
+                    return COMPLETE;
+                }
+
+                @Override
+                public Duration patience() {
+                    return Duration.ofDays(1);
+                }
+            };
+
+    /** Returns the id of a partition whose new events this node may miss, or {@link #COMPLETE}. */
+    int firstUnheard(int[] partitionIds);
+
+    /** Returns true if this node is in contact with a majority of the cluster, itself included. */
+    default boolean hearsMajority() {
+        return true;
+    }
+
+    /** Returns true if this node has heard no majority for {@link #patience}. */
+    default boolean isCutOff() {
+        return false;
+    }
+
+    /**
+     * Returns a future that completes when this node first hears a majority or is cut off. Until
+     * then, its data can be of any age.
+     */
+    default CompletableFuture<Void> firstContact() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns how long this node may be isolated before subscriptions with heartbeats fail. */
+    Duration patience();
+}

@@ -1,0 +1,34 @@
+package io.sierra.cluster.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.health.Heartbeat.Health;
+import io.sierra.cluster.health.Heartbeat.Reach;
+import io.sierra.cluster.health.Heartbeat.Timestamps;
+import org.junit.jupiter.api.Test;
+
+final class ReplicationLagTrackerTest {
+    private final ReplicationLagTracker lags = new ReplicationLagTracker(2);
+
+    private void report(long lag) {
+        ReplicationLagTracker other = new ReplicationLagTracker(2);
+        other.set(1, lag);
+        Timestamps times = new Timestamps(1, 2, 3);
+        receive(new Heartbeat(other.get(1), Reach.ALL_LEADERS, Health.HEALTHY, 0, times).encode());
+    }
+
+    private void receive(byte[] heartbeat) {
+        lags.set(1, Heartbeat.decode(heartbeat).lag());
+    }
+
+    @Test
+    void lag_isTheLastReportedValue() {
+        assertThat(lags.of(1)).isNull();
+        report(7);
+        assertThat(lags.of(1)).isEqualTo(7);
+        report(0);
+        assertThat(lags.of(1)).isZero();
+        report(ReplicationLagTracker.UNKNOWN);
+        assertThat(lags.of(1)).isNull();
+    }
+}

@@ -1,0 +1,70 @@
+package io.sierra.cluster.manager;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.SkippedErasuresMarkerFile;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Each new {@link RestoreMarkerPropagator} stands for a restart of its node. */
+final class RestoreMarkerPropagatorTest {
+    private final MemoryDevice restored = new MemoryDevice();
+    private final MemoryDevice second = new MemoryDevice();
+    private final MemoryDevice third = new MemoryDevice();
+
+    private static void announce(MemoryDevice sender, MemoryDevice receiver) throws IOException {
+        new RestoreMarkerPropagator(receiver).adopt(new RestoreMarkerPropagator(sender).names());
+    }
+
+    @Test
+    void marks_spreadWithoutTheRestoredNode() throws IOException {
+        RestoreDrillArchiveGuard.mark(restored);
+        SkippedErasuresMarkerFile.create(restored);
+
+        announce(restored, second);
+        announce(third, second);
+        announce(second, third);
+
+        assertThat(RestoreDrillArchiveGuard.isMarkedForCluster(third)).isTrue();
+        assertThat(SkippedErasuresMarkerFile.isIn(third)).isTrue();
+    }
+
+    @Test
+    void promotion_winsOverAMemberThatWasDown() throws IOException {
+        RestoreDrillArchiveGuard.mark(restored);
+        announce(restored, second);
+        restored.delete("drill");
+
+        announce(second, restored);
+        announce(restored, third);
+        announce(second, third);
+        announce(third, second);
+
+        assertThat(RestoreDrillArchiveGuard.isMarked(restored)).isFalse();
+        assertThat(RestoreDrillArchiveGuard.isMarked(second)).isFalse();
+        assertThat(RestoreDrillArchiveGuard.isMarked(third)).isFalse();
+    }
+
+    @Test
+    void olderMark_isAnnouncedButNotAdopted() throws IOException {
+        AtomicFile.write(restored, "drill", new byte[0]);
+
+        announce(restored, second);
+
+        assertThat(new RestoreMarkerPropagator(restored).names()).contains("restore-drill");
+        assertThat(second.list("")).isEmpty();
+    }
+
+    @Test
+    void clearedNode_neitherStartsNorPromotesADrill() throws IOException {
+        RestoreDrillArchiveGuard.mark(restored);
+
+        new RestoreMarkerPropagator(restored).clear();
+
+        assertThat(new RestoreMarkerPropagator(restored).names())
+                .isEqualTo(new RestoreMarkerPropagator(second).names());
+    }
+}

@@ -1,0 +1,34 @@
+package io.sierra.cluster.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.transport.PerThreadMessageBatch;
+import io.sierra.cluster.transport.SendRoundProbe;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class SnapshotWritePauseTest {
+    @Test
+    void pausedThread_doesNotKeepItsReportInTheBatch() {
+        SendRoundProbe round = new SendRoundProbe();
+        List<Boolean> batchedReports = new ArrayList<>();
+        SnapshotWritePause pause =
+                new SnapshotWritePause(
+                        System.nanoTime() + TimeUnit.HOURS.toNanos(1),
+                        _ -> batchedReports.add(round.queueMessage() && round.awaitsFlush()),
+                        () -> {});
+        pause.begin(1);
+        pause.end();
+
+        var _ = PerThreadMessageBatch.begin();
+        try {
+            pause.block(List.of());
+            assertThat(batchedReports).containsExactly(true);
+            assertThat(round.awaitsFlush()).isFalse();
+        } finally {
+            PerThreadMessageBatch.end();
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.sierra.server.info;
+
+import io.sierra.cluster.status.ClusterStatus;
+import io.sierra.cluster.status.ClusterStatus.Partition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a cluster is ready for the next step of a rolling restart, that is, whether any one node
+ * can stop while all partitions keep accepting appends.
+ *
+ * @param reason why a restart is not safe, or empty if it is
+ */
+public record RestartReadiness(Answer answer, String reason) {
+    /** The fewest replicas with which a partition keeps its quorum while one node restarts. */
+    private static final int MIN_REPLICAS = 3;
+
+    public enum Answer {
+        READY("ready"),
+        WAIT("wait"),
+        /** A node is lagging, but may catch up soon. */
+        LAGS("wait"),
+        /** Waiting will not help: with so few replicas, any restart interrupts appends. */
+        INTERRUPTS("interrupts"),
+        /** Waiting will not help: a node cannot be reached with the tool's TLS setting. */
+        UNKNOWN("unknown");
+
+        private final String word;
+
+        Answer(String word) {
+            this.word = word;
+        }
+
+        public String word() {
+            return word;
+        }
+    }
+
+    /** Ignores the lag of nodes with offline replicas, which {@link #unlessOffline} covers. */
+    static RestartReadiness seenBy(ClusterStatus status, ReplicaProblems problems) {
+        RestartReadiness decided = decideLocally(status);
+        if (decided != null) {
+            return decided;
+        }
+        String obstacle = obstacleSeenBy(status);
+        if (!obstacle.isEmpty()) {
+            return new RestartReadiness(Answer.WAIT, obstacle);
+        }
+        boolean isBlocked = !problems.restartObstacle(status).isEmpty();
+        for (ClusterStatus.Member member : status.nodes()) {
+            Long lag = member.lag();
+            boolean isOffline = isBlocked && problems.hasOfflineReplica(member.index());
+            if (member.takesPart() && !isOffline && (lag == null || lag > 0)) {
+                return new RestartReadiness(
+                        Answer.LAGS,
+                        (lag == null ? "the lag of node %d is not known" : "node %d lags")
+                                .formatted(member.index()));
+            }
+        }
+        return new RestartReadiness(Answer.READY, "");
+    }
+
+    /**
+     * Evaluates readiness from the status reports of several nodes.
+     *
+     * @param before earlier reports; a node is caught up if it has all entries committed in them
+     * @param now current reports, possibly the same; the first is from the node contacted first
+     * @param unwritable the nodes that cannot write to their disks
+     * @param contacts returns the address at which a node was contacted
+     * @param rejections the errors of the nodes that rejected the status request
+     * @param problems names the offline replicas, which are left to {@link #unlessOffline}
+     */
+    public static RestartReadiness of(
+            List<ClusterStatus> before,
+            List<ClusterStatus> now,
+            Set<Integer> unwritable,
+            Function<ClusterStatus.Member, NodeContactAddress> contacts,
+            Map<Integer, String> rejections,
+            ReplicaProblems problems) {
+        ClusterStatus firstReport = now.getFirst();
+        RestartReadiness decided = decideLocally(firstReport);
+        if (decided != null) {
+            return decided;
+        }
+        Map<Integer, ClusterStatus> answers = new HashMap<>();
+        now.forEach(answer -> answers.put(answer.nodeIndex(), answer));
+        Set<Integer> voters = new TreeSet<>();
+        firstReport.partitions().forEach(partition -> voters.addAll(partition.voters()));
+        Set<Integer> up = new ClusterHealth(firstReport).nodesUp();
+        for (int node : voters) {
+            ClusterStatus answer = answers.get(node);
+            if (answer != null) {
+                String obstacle = obstacleSeenBy(answer);
+                if (!obstacle.isEmpty()) {
+                    return new RestartReadiness(Answer.WAIT, obstacle);
+                }
+            } else if (up.contains(node) && rejections.containsKey(node)) {
+                return new RestartReadiness(
+                        Answer.WAIT,
+                        "node %d rejected the request: %s".formatted(node, rejections.get(node)));
+            } else if (up.contains(node)) {
+                NodeContactAddress contact = contacts.apply(ClusterNodes.get(firstReport, node));
+                return contact.obstacle().isEmpty()
+                        ? new RestartReadiness(
+                                Answer.WAIT,
+                                "node %d does not answer at %s".formatted(node, contact.address()))
+                        : new RestartReadiness(
+                                Answer.UNKNOWN, "node %d: %s".formatted(node, contact.obstacle()));
+            }
+            if (unwritable.contains(node) && !problems.isCorrupt(node)) {
+                return new RestartReadiness(
+                        Answer.WAIT, "node %d cannot write to its disk".formatted(node));
+            }
+        }
+        return lagOf(before, firstReport, answers, problems);
+    }
+
+    /** Returns this result, unless an offline replica leaves a partition without a spare voter. */
+    public RestartReadiness unlessOffline(ClusterStatus status, ReplicaProblems problems) {
+        String obstacle = answer == Answer.READY ? problems.restartObstacle(status) : "";
+        return obstacle.isEmpty() ? this : new RestartReadiness(Answer.WAIT, obstacle);
+    }
+
+    /** Returns this result, unless a node reports an obstacle beside its cluster status. */
+    public RestartReadiness unless(QuorumReport quorums, boolean hasDuplicates) {
+        List<Partition> stalled = quorums.withoutQuorum();
+        if (answer != Answer.READY || (stalled.isEmpty() && !hasDuplicates)) {
+            return this;
+        }
+        return new RestartReadiness(
+                Answer.WAIT,
+                hasDuplicates
+                        ? "a second process with the index of a node would replace that node"
+                        : "partition %d has no quorum".formatted(stalled.getFirst().id()));
+    }
+
+    /** Returns the result if one node's status is enough to determine it, or else null. */
+    private static @Nullable RestartReadiness decideLocally(ClusterStatus firstReport) {
+        if (ClusterNodes.isFenced(firstReport)) {
+            return new RestartReadiness(
+                    Answer.WAIT, "node %d is fenced".formatted(firstReport.nodeIndex()));
+        }
+        if (!firstReport.waitsFor().isEmpty()) {
+            return new RestartReadiness(Answer.WAIT, "the cluster has not formed yet");
+        }
+        return firstReport.replicationFactor() < MIN_REPLICAS
+                ? new RestartReadiness(
+                        Answer.INTERRUPTS,
+                        "with fewer than 3 replicas, partitions reject appends while a node is"
+                                + " down")
+                : null;
+    }
+
+    private static String obstacleSeenBy(ClusterStatus answer) {
+        ClusterHealth health = new ClusterHealth(answer);
+        if (!health.isServing()) {
+            return "partition %d has no leader".formatted(health.withoutLeader().getFirst().id());
+        }
+        if (!answer.conflicts().isEmpty()) {
+            return "node %d has events that conflict with the other replicas"
+                    .formatted(answer.nodeIndex());
+        }
+        List<Partition> critical = health.withoutSpareNode();
+        if (critical.isEmpty()) {
+            return "";
+        }
+        Partition first = critical.getFirst();
+        return first.voters().stream()
+                .filter(node -> !health.nodesUp().contains(node))
+                .findFirst()
+                .map(node ->
+                        answer.nodes().stream().anyMatch(m -> m.index() == node && m.isUp())
+                                ? "node %d is up but cannot take part in replication"
+                                        .formatted(node)
+                                : "node %d is down".formatted(node))
+                .orElse("partition %d has too few replicas".formatted(first.id()));
+    }
+
+    private static RestartReadiness lagOf(
+            List<ClusterStatus> before,
+            ClusterStatus firstReport,
+            Map<Integer, ClusterStatus> answers,
+            ReplicaProblems problems) {
+        Map<Integer, Long> confirmed = ReplicationLag.confirmed(before);
+        for (Partition partition : firstReport.partitions()) {
+            for (int node : partition.voters()) {
+                ClusterStatus answer = answers.get(node);
+                if (answer != null && !problems.isOffline(node, partition.id())) {
+                    Partition replica = answer.partitions().get(partition.id());
+                    // Uncommitted entries may be left over from an earlier leader.
+                    long copied = Math.min(replica.lastIndex(), replica.confirmedIndex());
+                    if (copied < confirmed.getOrDefault(partition.id(), 0L)) {
+                        return new RestartReadiness(Answer.LAGS, "node %d lags".formatted(node));
+                    }
+                }
+            }
+        }
+        return new RestartReadiness(Answer.READY, "");
+    }
+
+    /** Returns the status line, whose keyword scripts match on. */
+    @Override
+    public String toString() {
+        return "restart: " + inWords();
+    }
+
+    String inWords() {
+        return answer.word + (reason.isEmpty() ? "" : ", " + reason);
+    }
+}

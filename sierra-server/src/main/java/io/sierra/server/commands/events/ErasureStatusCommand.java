@@ -1,0 +1,96 @@
+package io.sierra.server.commands.events;
+
+import io.sierra.cluster.Node;
+import io.sierra.cluster.status.NodeErasureStatus;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.ServerCommand;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.bucket.EraseStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code EERASED [<stream_id>]}: reports for each node whether the contents of erased events may
+ * still be on disk.
+ */
+final class ErasureStatusCommand implements ServerCommand.NonTransactional {
+    private static final int FIELDS = 5;
+    private static final int UNKNOWN = -1;
+
+    @Override
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
+        StreamId streamId = words.atEnd() ? null : words.takeStreamId("stream id");
+        words.requireEnd();
+        return new Request.Now(() -> begin(streamId, client));
+    }
+
+    private static void begin(@Nullable StreamId streamId, CommandDispatcher client) {
+        User limits = client.access().limits();
+        if (streamId != null && limits != null && !limits.mayAppendTo(streamId)) {
+            client.access().requireReadable(streamId);
+        }
+        if (client.node().fence() != null) {
+            throw new RefusedException(new Failure.NoLeader(0)); // the reply names the fence
+        }
+        boolean seesAll = client.access().seesEveryStream();
+        client.async()
+                .beginBlocking(() -> {
+                    List<NodeErasureStatus> nodes = client.node().erasures(streamId);
+                    OptionalInt snapshots =
+                            streamId == null
+                                    ? OptionalInt.empty()
+                                    : OptionalInt.of(
+                                            snapshotsRemain(client.node(), streamId, nodes));
+                    return () -> write(nodes, snapshots, seesAll, client.reply());
+                });
+    }
+
+    /** Returns 1 if the stream has readable snapshots, 0 if it has none, or {@link #UNKNOWN}. */
+    private static int snapshotsRemain(Node node, StreamId stream, List<NodeErasureStatus> nodes) {
+        // Without any status, this node may not have caught up with the leaders.
+        if (nodes.stream().allMatch(each -> each.status() == null)) {
+            return UNKNOWN;
+        }
+        try {
+            return UnerasedSnapshotCheck.exist(node, stream) ? 1 : 0;
+        } catch (IOException _) {
+            return UNKNOWN; // the progress of compaction is still worth reporting
+        }
+    }
+
+    private static void write(
+            List<NodeErasureStatus> nodes, OptionalInt snapshots, boolean seesAll, RespWriter out) {
+        out.arrayHeader(nodes.size());
+        for (NodeErasureStatus node : nodes) {
+            EraseStatus status = node.status();
+            out.mapHeader(FIELDS + (snapshots.isPresent() ? 1 : 0));
+            out.bulk("node");
+            out.integer(node.node());
+            out.bulk("waiting");
+            out.integerOrNull(status == null ? UNKNOWN : status.waiting());
+            out.bulk("segments_left");
+            out.integerOrNull(status == null ? UNKNOWN : status.segmentsLeft());
+            out.bulk("oldest");
+            out.integerOrNull(
+                    status == null || status.oldestMillis() == 0 ? UNKNOWN : status.oldestMillis());
+            String problem =
+                    status == null
+                            ? node.problem()
+                            : (seesAll ? status : status.withoutNames()).problem();
+            out.bulk("waits_for");
+            out.bulk(problem == null ? "" : problem);
+            if (snapshots.isPresent()) {
+                out.bulk("snapshots_remain");
+                out.integerOrNull(snapshots.getAsInt());
+            }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.sierra.server.commands.events;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.server.commands.EventFilterFactory;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.selection.IndexQuery;
+import java.util.List;
+
+/**
+ * Filters a partition scan ({@code EPSCAN}) by stream id prefix, and passes the matching events to
+ * the reply until it is full.
+ */
+final class StreamPrefixScanFilter implements FilteringEventVisitor {
+    private final EventFilter filter;
+    private final EventVisitor page;
+    private long eventsLeft;
+
+    StreamPrefixScanFilter(List<byte[]> prefixes, long count, EventVisitor page) {
+        this.filter = EventFilterFactory.of(List.of(), prefixes);
+        this.eventsLeft = count;
+        this.page = page;
+    }
+
+    @Override
+    public IndexQuery query() {
+        return filter.query();
+    }
+
+    @Override
+    public boolean onSkipped(long first, long end) {
+        return true;
+    }
+
+    @Override
+    public boolean onEvent(EventView event) {
+        boolean isFull = filter.matches(event) && !(page.onEvent(event) && --eventsLeft > 0);
+        return !isFull;
+    }
+}

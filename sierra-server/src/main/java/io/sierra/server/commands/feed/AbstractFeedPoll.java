@@ -1,0 +1,196 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.cluster.subscription.MultiPartitionLongPoll;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.LongPollReply;
+import io.sierra.server.connection.MemoryBudget;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RespBuffer;
+import io.sierra.server.state.ConsumerClock;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Base class for one long-poll request ({@code EFEED}) on the feed, which merges the events of all
+ * partitions by time. A subscription thread attempts the read until the reply is ready. Subclasses
+ * choose the events, for a single consumer or for a member of a consumer group.
+ */
+abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionLongPoll {
+    /** Attempts to read a consistent cut before yielding the thread. */
+    private static final int CUT_ATTEMPTS = 100;
+
+    /** How long even a poll without BLOCK waits for the node to catch up. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    final FeedArguments arguments;
+    final Node node;
+    final ConsumerClock clock;
+    final FeedReadCache session;
+    final PageLimit limit;
+    final MemoryBudget memory;
+
+    private @Nullable RespBuffer result;
+    private @Nullable String error;
+    private @Nullable Long catchingUpSinceNanos;
+
+    AbstractFeedPoll(FeedArguments arguments, CommandDispatcher client) {
+        super(
+                client.connection(),
+                client.frontEnd().metrics(),
+                Objects.requireNonNull(client.current()),
+                arguments.mayBlock());
+        this.arguments = arguments;
+        this.node = client.node();
+        this.clock = client.commands().groups().clock();
+        this.memory = client.frontEnd().memory();
+        this.session = FeedReadCache.of(client);
+        this.limit =
+                new PageLimit(arguments.count(), client.frontEnd().options().reads().pageBytes());
+    }
+
+    /**
+     * Like {@link #attempt}. Must call {@link #encode} before it returns {@code DONE}.
+     *
+     * @throws RefusedException to reply with an error
+     */
+    abstract Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException;
+
+    /** Called once when the poll ends for any reason, before a reply is sent. */
+    abstract void onFinished();
+
+    @Override
+    public final Outcome attempt(EventReader reader, boolean mayWait, Runnable resume)
+            throws IOException {
+        try {
+            return read(reader.batching(), mayWait, resume);
+        } catch (RefusedException e) {
+            error = e.text();
+            return Outcome.DONE;
+        }
+    }
+
+    /**
+     * Returns true if the poll must be retried, because merging a partition that is far behind
+     * would break the order.
+     *
+     * @throws RefusedException if the poll can wait no longer
+     */
+    final boolean awaitsCatchUp(IntStream partitionIds, boolean mayWait) {
+        int[] behind = partitionIds.filter(node.availability()::isCatchingUp).toArray();
+        if (behind.length == 0) {
+            catchingUpSinceNanos = null;
+            return false;
+        }
+        long now = clock.nanoTime();
+        if (catchingUpSinceNanos == null) {
+            catchingUpSinceNanos = now;
+        }
+        if (!mayWait && now - catchingUpSinceNanos > CATCH_UP_NANOS) {
+            throw new RefusedException(
+                    "TRYAGAIN this node is catching up on partition "
+                            + behind[0]
+                            + "; try again, or use another node");
+        }
+        return true;
+    }
+
+    final FeedMerger newMerger(EventReader reader, EventFilter filter, PageLimit size) {
+        return new FeedMerger(
+                reader, filter, size, session, new FeedEventEncoder(arguments.fields(), version()));
+    }
+
+    /** Makes a page the reply. */
+    final void encode(
+            EventReader reader, EventFilter filter, FeedPage page, long[] ends, String token)
+            throws IOException {
+        memory.awaitRoom();
+        FeedPageEncoder encoder =
+                new FeedPageEncoder(
+                        reader,
+                        filter,
+                        arguments.fields(),
+                        version(),
+                        connection().allocator(),
+                        memory.longReplyBytes());
+        result = encoder.encode(page, ends, token);
+    }
+
+    /** Releases the encoded page, if any. */
+    final void discardPage() {
+        if (result != null) {
+            result.release();
+            result = null;
+        }
+    }
+
+    /**
+     * Returns watermarks that held at one instant, which two equal reads prove; null if commits
+     * kept interfering. Otherwise a page could contain an event but lack one that preceded it.
+     */
+    final long @Nullable [] consistentCut(EventReader reader) {
+        long[] ends = reader.watermarks(node.partitioning());
+        for (int attempt = 0; attempt < CUT_ATTEMPTS; attempt++) {
+            boolean isStable = true;
+            for (int id = 0; id < ends.length; id++) {
+                long end = reader.watermark(id);
+                isStable &= end == ends[id];
+                ends[id] = end;
+            }
+            if (isStable) {
+                return ends;
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public final long waitingBytes() {
+        return 2 * FeedReadCache.sizeOfToken(node.partitioning().partitionCount());
+    }
+
+    @Override
+    public void onWaiting() {
+        setBlocked(true);
+    }
+
+    @Override
+    public void onEnd() {
+        onFinished();
+        if (error != null) {
+            discardPage();
+            fail(error);
+        } else {
+            succeed(Objects.requireNonNull(result));
+        }
+        report();
+    }
+
+    @Override
+    public final void onFailure(Failure failure) {
+        onFinished();
+        discardPage();
+        fail(ErrorReplies.of(failure));
+        report();
+    }
+
+    @Override
+    public final void onCancelled() {
+        onFinished();
+        setBlocked(false);
+        discardPage();
+    }
+
+    @Override
+    protected void onDone() {
+        session.measure();
+        super.onDone();
+    }
+}

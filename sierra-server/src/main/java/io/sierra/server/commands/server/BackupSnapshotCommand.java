@@ -1,0 +1,308 @@
+package io.sierra.server.commands.server;
+
+import io.sierra.cluster.consistency.ConsistentSnapshot;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.bucket.EventTimestampClock;
+import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.HistoryIdFile;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostEventRange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * {@code ECUT}: gives a backup tool a consistent point to read up to, namely the committed end of
+ * every partition at one instant.
+ *
+ * <p>{@code ECUT GONE} lists the expired events in a range, {@code ECUT LOST} describes an accepted
+ * data loss, and {@code ECUT FRACTIONS} lists the fractions of a millisecond that other replies
+ * omit from event times. {@link BackupMonitoringSubcommands} has the subcommands for monitoring.
+ */
+final class BackupSnapshotCommand extends EventLoopCommand {
+    private static final String NO_PERMISSION =
+            "NOPERM a backup needs permission to read all streams: grant %R~* and %R~$users";
+
+    /** Maximum number of events in a reply to ECUT FRACTIONS. */
+    private static final int MAX_FRACTIONS = 1_000;
+
+    /** Runs off the event loop and returns the continuation that writes the reply. */
+    private interface BlockingRead {
+        Runnable run() throws IOException;
+    }
+
+    @Override
+    protected void answer(Arguments request, CommandDispatcher client) {
+        User limits = client.access().limits();
+        boolean isDone = 2 <= request.count() && request.count() <= 4 && request.is(1, "DONE");
+        boolean retires = request.count() == 3 && request.is(1, "RETIRE");
+        boolean expects = request.count() == 3 && request.is(1, "EXPECT");
+        boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
+        boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
+        boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
+        boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
+        if (request.count() > 1
+                && !isDone
+                && !retires
+                && !expects
+                && !skipsUnavailable
+                && !listsExpired
+                && !describesLoss
+                && !listsFractions) {
+            throw new RefusedException(
+                    "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
+                            + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>,"
+                            + " or ECUT RETIRE|EXPECT <kind>");
+        }
+        if (limits != null && !limits.seesWholeStore()) {
+            throw new RefusedException(NO_PERMISSION);
+        }
+        if (describesLoss) {
+            int partitionId = partitionIn(request, client);
+            long sequence = number(request, 3, "sequence", Long.MAX_VALUE);
+            beginCurrentRead(client, partitionId, () -> findLoss(client, partitionId, sequence));
+        } else if (listsExpired || listsFractions) {
+            int partitionId = partitionIn(request, client);
+            long first = number(request, 3, "start", Long.MAX_VALUE);
+            long end = number(request, 4, "end", Long.MAX_VALUE);
+            beginCurrentRead(
+                    client,
+                    partitionId,
+                    () ->
+                            listsExpired
+                                    ? findExpired(client, partitionId, first, end)
+                                    : findFractions(client, partitionId, first, end));
+        } else if (isDone) {
+            BackupMonitoringSubcommands.done(request, client);
+        } else if (retires) {
+            BackupMonitoringSubcommands.retire(request, client);
+        } else if (expects) {
+            BackupMonitoringSubcommands.expect(request, client);
+        } else {
+            beginRead(client, () -> takeSnapshot(client, skipsUnavailable));
+        }
+    }
+
+    /** Reads a partition once it is current, unless the connection reads locally. */
+    private static void beginCurrentRead(
+            CommandDispatcher client, int partitionId, BlockingRead read) {
+        boolean isLocal = client.session().readsLocally();
+        beginRead(
+                client,
+                () -> {
+                    Failure failure = isLocal ? null : client.node().awaitLatestEnd(partitionId);
+                    return failure == null
+                            ? read.run()
+                            : () -> {
+                                throw new RefusedException(failure);
+                            };
+                });
+    }
+
+    private static void beginRead(CommandDispatcher client, BlockingRead read) {
+        client.async()
+                .beginBlocking(() -> {
+                    try {
+                        return read.run();
+                    } catch (IOException | RuntimeException e) {
+                        String problem = "TRYAGAIN " + e.getMessage();
+                        return () -> client.connection().replyError(problem);
+                    }
+                });
+    }
+
+    private static int partitionIn(Arguments request, CommandDispatcher client) {
+        return (int)
+                number(request, 2, "partition", client.node().partitioning().partitionCount() - 1);
+    }
+
+    static long number(Arguments request, int index, String name, long max) {
+        try {
+            long number = Long.parseLong(request.text(index));
+            if (0 <= number && number <= max) {
+                return number;
+            }
+        } catch (NumberFormatException _) {
+            // Reported by the exception below.
+        }
+        throw new RefusedException(
+                "INVALIDARG %s must be a number from 0 to %d".formatted(name, max));
+    }
+
+    /** Finds the expired events in a range, up to this node's watermark. */
+    private static Runnable findExpired(
+            CommandDispatcher client, int partitionId, long first, long end) throws IOException {
+        EventReader reader = client.node().reader();
+        long known = Math.min(end, reader.watermark(partitionId));
+        ExpiredRange expired = reader.expiredRange(partitionId, first, known);
+        return () -> write(expired, client.reply());
+    }
+
+    private static Runnable findLoss(CommandDispatcher client, int partitionId, long sequence)
+            throws IOException {
+        if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+            return () -> {
+                throw new RefusedException(unknown);
+            };
+        }
+        EventReader reader = client.node().reader();
+        LostEventRange loss =
+                sequence < reader.watermark(partitionId)
+                        ? reader.lostRange(partitionId, sequence)
+                        : null;
+        return loss == null
+                ? () -> client.reply().nullValue()
+                : () -> writeLoss(loss, client.reply());
+    }
+
+    private static void writeLoss(LostEventRange loss, RespWriter out) {
+        out.mapHeader(3);
+        out.bulk("start");
+        out.integer(loss.firstSequence());
+        out.bulk("end");
+        out.integer(loss.endSequence());
+        out.bulk("versions");
+        out.arrayHeader(3 * loss.versions().size());
+        for (LostEntries.Versions lost : loss.versions()) {
+            out.bulk(new UUID(lost.keyHigh(), lost.keyLow()).toString());
+            out.integer(lost.firstVersion());
+            out.integer(lost.count());
+        }
+    }
+
+    /** Finds the sequence and fraction of each of the first events in a range. */
+    private static Runnable findFractions(
+            CommandDispatcher client, int partitionId, long first, long end) throws IOException {
+        if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+            return () -> {
+                throw new RefusedException(unknown);
+            };
+        }
+        List<Long> pairs = new ArrayList<>();
+        EventReader reader = client.node().reader();
+        long known = Math.min(end, reader.watermark(partitionId));
+        if (first < known) {
+            var _ =
+                    reader.scanPartition(
+                            partitionId,
+                            new ScanRange(
+                                    first, known - 1, /* isBackwards= */ false, EventSelection.ALL),
+                            MAX_FRACTIONS,
+                            known,
+                            event -> {
+                                pairs.add(event.partitionSequence());
+                                pairs.add(
+                                        (long)
+                                                EventTimestampClock.fractionOf(
+                                                        event.timestampNanos()));
+                                return true;
+                            });
+        }
+        return () -> {
+            RespWriter out = client.reply();
+            out.arrayHeader(pairs.size());
+            pairs.forEach(out::integer);
+        };
+    }
+
+    private static void write(ExpiredRange expired, RespWriter out) {
+        out.mapHeader(3);
+        out.bulk("end");
+        out.integer(expired.endSequence());
+        out.bulk("lost");
+        out.integer(expired.lostSequence());
+        out.bulk("last_versions");
+        out.arrayHeader(expired.lastVersions().size());
+        for (ExpiredRange.LastVersion last : expired.lastVersions()) {
+            out.mapHeader(3);
+            out.bulk("sequence");
+            out.integer(last.sequence());
+            out.bulk("stream_hash");
+            out.bulk(new UUID(last.stream().high(), last.stream().low()).toString());
+            out.bulk("version");
+            out.integer(last.version());
+        }
+    }
+
+    /** Takes the snapshot, which involves other nodes. */
+    private static Runnable takeSnapshot(CommandDispatcher client, boolean skipsUnavailable)
+            throws IOException {
+        Path directory = Path.of(client.node().status().directory());
+        RestoreStatusFields restore =
+                skipsUnavailable
+                        ? RestoreStatusFields.of(client.node(), directory)
+                        : RestoreStatusFields.NONE;
+        ConsistentSnapshot snapshot =
+                skipsUnavailable
+                        ? client.node().snapshotOfAvailable()
+                        : client.node().consistentSnapshot();
+        Map<String, UUID> ids = new TreeMap<>();
+        // A restored cluster has a new store id, on which all nodes agree.
+        if (client.node().clusterStatus() == null) {
+            HistoryIdFile.HISTORY.of(directory).ifPresent(id -> ids.put("history", id));
+        }
+        if (skipsUnavailable) {
+            HistoryIdFile.LOSS.of(directory).ifPresent(id -> ids.put("loss", id));
+        }
+        return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, restore, client);
+    }
+
+    /**
+     * Writes the reply to ECUT. If the store uses newer format features, the reply names the store
+     * id differently, so that older backup tools fail instead of making an incomplete backup.
+     */
+    private static void write(
+            ConsistentSnapshot snapshot,
+            Map<String, UUID> ids,
+            boolean addsTime,
+            RestoreStatusFields restore,
+            CommandDispatcher client) {
+        RespWriter out = client.reply();
+        Set<String> features = new TreeSet<>(snapshot.features());
+        features.removeAll(FormatFeatures.UNLISTED);
+        features.remove(FormatFeatures.COMPRESSED); // the backup tool writes plain segments
+        out.mapHeader(
+                (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + restore.count());
+        out.bulk(features.isEmpty() ? "store_id" : "store");
+        out.bulk(snapshot.storeId().toString());
+        if (!features.isEmpty()) {
+            out.bulk("features");
+            out.bulkArray(features);
+        }
+        out.bulk("segment_size_bytes");
+        out.integer(snapshot.segmentSizeBytes());
+        out.bulk("num_buckets");
+        out.integer(client.node().partitioning().bucketCount());
+        out.bulk("one_instant");
+        out.bool(snapshot.isOfOneInstant());
+        out.bulk("ends");
+        out.arrayHeader(snapshot.ends().size());
+        snapshot.ends().forEach(out::integer);
+        ids.forEach((name, id) -> {
+            out.bulk(name);
+            out.bulk(id.toString());
+        });
+        restore.write(out);
+        if (addsTime) {
+            out.bulk("time");
+            out.integer(Instant.now().toEpochMilli());
+        }
+    }
+}

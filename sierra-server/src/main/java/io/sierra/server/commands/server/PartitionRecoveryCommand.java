@@ -1,0 +1,75 @@
+package io.sierra.server.commands.server;
+
+import io.sierra.cluster.partition.ElectionTerms;
+import io.sierra.cluster.status.QuorumRecoveryOutcome;
+import io.sierra.cluster.status.QuorumRecoveryRequest;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** {@code ERECOVER PLAN|APPLY [lost-node ...]}: recovers the partitions that have no quorum. */
+final class PartitionRecoveryCommand extends EventLoopCommand {
+    /**
+     * Time for the recovered partitions to elect leaders, and for their consumers to be rewound.
+     */
+    private static final Duration REWIND_TIMEOUT = Duration.ofSeconds(5);
+
+    @Override
+    protected void answer(Arguments request, CommandDispatcher client) {
+        boolean isDryRun = request.text(1).equalsIgnoreCase("PLAN");
+        if (!isDryRun && !request.text(1).equalsIgnoreCase("APPLY")) {
+            throw new RefusedException("ERR the first argument must be PLAN or APPLY");
+        }
+        Set<Integer> lost = new HashSet<>();
+        for (int i = 2; i < request.count(); i++) {
+            String node = request.text(i);
+            if (!node.matches("\\d{1,4}") || Integer.parseInt(node) >= ElectionTerms.MAX_NODES) {
+                throw new RefusedException(
+                        "ERR a lost node must be a node index from 0 to "
+                                + (ElectionTerms.MAX_NODES - 1));
+            }
+            lost.add(Integer.parseInt(node));
+        }
+        client.async()
+                .beginBlocking(() ->
+                        recover(
+                                new QuorumRecoveryRequest(
+                                        lost, isDryRun, client.commands().groups()::onLoss),
+                                client));
+    }
+
+    private static Runnable recover(QuorumRecoveryRequest request, CommandDispatcher client) {
+        try {
+            List<QuorumRecoveryOutcome> outcomes = client.node().recoverPartitions(request);
+            if (!request.isDryRun()) {
+                client.commands().groups().awaitRewinds(REWIND_TIMEOUT);
+            }
+            return () -> reply(outcomes, client);
+        } catch (IllegalArgumentException e) {
+            return () -> client.connection().replyError("ERR " + e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            return () -> client.connection().replyError("TRYAGAIN " + e.getMessage());
+        }
+    }
+
+    private static void reply(List<QuorumRecoveryOutcome> outcomes, CommandDispatcher client) {
+        var out = client.connection().reply();
+        out.arrayHeader(outcomes.size());
+        for (QuorumRecoveryOutcome outcome : outcomes) {
+            out.mapHeader(3);
+            out.bulk("partition_id");
+            out.integer(outcome.partitionId());
+            out.bulk("action");
+            out.bulk(outcome.action().name().toLowerCase(Locale.ROOT));
+            out.bulk("detail");
+            out.bulk(outcome.detail());
+        }
+    }
+}

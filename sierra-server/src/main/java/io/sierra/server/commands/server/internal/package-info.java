@@ -1,5 +1,0 @@
-/** Implementation classes. They are not public API and may change in any release. */
-@NullMarked
-package io.sierra.server.commands.server.internal;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,216 @@
+package io.sierra.server.commands.streamgroups;
+
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.AsyncCommand;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.CommandEntry;
+import io.sierra.server.commands.TransactionalCommand;
+import io.sierra.server.commands.streams.EntryId;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.streamgroups.CallBatch;
+import io.sierra.server.streamgroups.GroupCall;
+import io.sierra.server.streamgroups.GroupRequest;
+import io.sierra.server.streamgroups.GroupRequestResult;
+import io.sierra.server.streamgroups.StreamGroup;
+import io.sierra.server.streamgroups.TrackedEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code XACK <stream_id> <group> <id> …}: acknowledges entries. In a transaction that appends
+ * events, the acknowledgement is stored atomically with those events.
+ */
+final class AckCommand extends AbstractStreamGroupCommand {
+    /** Approximate memory use of an XACK in a transaction, excluding its arguments and ids. */
+    private static final int QUEUED_BYTES = 1024;
+
+    @Override
+    public @Nullable String insteadInTransaction() {
+        return null;
+    }
+
+    /** The command adds itself to the transaction, once the group has built its event. */
+    @Override
+    public boolean isNeverQueued() {
+        return true;
+    }
+
+    @Override
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
+        words.requireCount();
+        StreamId stream = takeStreamToChange(words, client);
+        String group = takeName(words, "group");
+        long heldBytes = reserveIds(words, client);
+        List<TrackedEntry> entries = new ArrayList<>();
+        while (!words.atEnd()) {
+            entries.add(entryOf(EntryId.take(words)));
+        }
+        GroupRequest.Acknowledge request = new GroupRequest.Acknowledge(group, entries);
+        if (client.transaction().isOpen()) {
+            return new Request.Now(
+                    new QueuedAck(
+                                    stream,
+                                    request,
+                                    words.request(),
+                                    heldBytes + QUEUED_BYTES,
+                                    client)
+                            ::prepare);
+        }
+        return request(
+                stream,
+                client,
+                GroupCallReply.Kind.PIPELINED,
+                heldBytes,
+                reply -> new AckCall(reply, request));
+    }
+
+    /** An XACK between MULTI and EXEC. */
+    private record QueuedAck(
+            StreamId stream,
+            GroupRequest.Acknowledge request,
+            Arguments words,
+            long heldBytes,
+            CommandDispatcher client)
+            implements TransactionalCommand {
+        /** Lets the group build the event, and then joins the transaction. */
+        void prepare() {
+            CommandEntry command = (CommandEntry) Objects.requireNonNull(client.current());
+            client.async()
+                    .begin(run ->
+                            client.commands()
+                                    .streamGroups()
+                                    .submit(stream, new PrepareCall(command, run)));
+        }
+
+        @Override
+        public void answer(@Nullable Appended appended) {
+            if (appended == null) {
+                client.reply().integer(0);
+            } else {
+                long version = appended.events().getFirst().streamVersion();
+                client.commands()
+                        .streamGroups()
+                        .submit(stream, new StoredAckCall(newReply(), request, version));
+            }
+        }
+
+        @Override
+        public void runAlone() {
+            InFlightGroupCalls.of(client)
+                    .submitAfterExec(stream, new AckCall(newReply(), request), client);
+        }
+
+        private GroupCallReply newReply() {
+            return begin(client, GroupCallReply.Kind.PIPELINED, heldBytes);
+        }
+
+        private final class PrepareCall implements GroupCall {
+            private final CommandEntry command;
+            private final AsyncCommand.Run run;
+
+            PrepareCall(CommandEntry command, AsyncCommand.Run run) {
+                this.command = command;
+                this.run = run;
+            }
+
+            @Override
+            public void answer(CallBatch round) {
+                Command.Append append =
+                        round.groups().acknowledgement(request.group(), request.entries());
+                run.goOn(() ->
+                        client.transaction().addPrepared(command, words, append, QueuedAck.this));
+            }
+
+            @Override
+            public void fail(String error) {
+                run.goOn(() -> client.transaction().refuse(error));
+            }
+        }
+    }
+
+    private static boolean isAnyPending(GroupRequest.Acknowledge request, CallBatch round) {
+        StreamGroup group = round.groups().group(request.group());
+        return group != null
+                && request.entries().stream()
+                        .anyMatch(entry -> group.pending().find(entry) != null);
+    }
+
+    private static final class AckCall extends SingleReplyCall {
+        private final GroupRequest.Acknowledge request;
+
+        AckCall(GroupCallReply reply, GroupRequest.Acknowledge request) {
+            super(reply);
+            this.request = request;
+        }
+
+        @Override
+        public boolean needsLatest() {
+            return false;
+        }
+
+        @Override
+        public @Nullable GroupRequest plan(CallBatch round) {
+            return isAnyPending(request, round) ? request : null;
+        }
+
+        @Override
+        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
+            reply.send(out -> out.integer(outcome.count()));
+            return true;
+        }
+
+        @Override
+        public void answer(CallBatch round) throws IOException {
+            reply.send(out -> out.integer(0));
+        }
+    }
+
+    /**
+     * Replies with the number of entries that a transaction acknowledged. If the transaction was a
+     * deduplicated retry, also acknowledges the entries that are pending again.
+     */
+    private static final class StoredAckCall implements GroupCall {
+        private final GroupCallReply reply;
+        private final GroupRequest.Acknowledge request;
+        private final long version;
+
+        StoredAckCall(GroupCallReply reply, GroupRequest.Acknowledge request, long version) {
+            this.reply = reply;
+            this.request = request;
+            this.version = version;
+        }
+
+        @Override
+        public @Nullable GroupRequest plan(CallBatch round) {
+            StreamGroup group = round.groups().group(request.group());
+            boolean isRewound = group != null && group.epoch() > version;
+            return !isRewound && isAnyPending(request, round) ? request : null;
+        }
+
+        @Override
+        public boolean answer(CallBatch round, GroupRequestResult outcome) throws IOException {
+            reply.send(out -> out.integer(outcome.count()));
+            return true;
+        }
+
+        @Override
+        public void answer(CallBatch round) throws IOException {
+            Long known = round.groups().acknowledgedAt(version);
+            long count = known == null ? request.entries().stream().distinct().count() : known;
+            reply.send(out -> out.integer(count));
+        }
+
+        @Override
+        public void fail(String error) {
+            reply.refuse(ErrorReplies.besideStored(error));
+        }
+    }
+}

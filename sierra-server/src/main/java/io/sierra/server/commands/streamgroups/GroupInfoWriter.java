@@ -1,0 +1,151 @@
+package io.sierra.server.commands.streamgroups;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streamgroups.GroupDeliveryPosition;
+import io.sierra.server.streamgroups.LoadedConsumerGroups;
+import io.sierra.server.streamgroups.StreamGroup;
+import io.sierra.server.streamgroups.StreamGroup.Consumer;
+import io.sierra.server.streamgroups.UnackedEntry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+
+/** Writes the consumer group parts of {@code XINFO} replies, with exactly Redis's fields. */
+final class GroupInfoWriter {
+    private GroupInfoWriter() {}
+
+    /** Returns Redis's error for a group that is missing from an existing stream. */
+    static RefusedException noSuchGroup(StreamId stream, String group) {
+        return new RefusedException(
+                "NOGROUP No such consumer group '%s' for key name '%s'"
+                        .formatted(TextExcerpt.of(group), stream));
+    }
+
+    /** Writes the reply to {@code XINFO GROUPS}. */
+    static void groups(LoadedConsumerGroups groups, RespWriter out) throws IOException {
+        groups.all().keySet().forEach(new ReplySizeLimit(groups, "delete unused groups")::addRow);
+        out.arrayHeader(groups.all().size());
+        for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
+            StreamGroup group = named.getValue();
+            out.mapHeader(6);
+            text("name", named.getKey(), out);
+            number("consumers", group.consumers().size(), out);
+            number("pending", group.pending().size(), out);
+            position(groups, group, out);
+        }
+    }
+
+    /** Writes the reply to {@code XINFO CONSUMERS}. */
+    static void consumers(LoadedConsumerGroups groups, String name, RespWriter out) {
+        StreamGroup group = groups.group(name);
+        if (group == null) {
+            throw noSuchGroup(groups.stream().id(), name);
+        }
+        group.consumers()
+                .keySet()
+                .forEach(new ReplySizeLimit(groups, "delete unused consumers")::addRow);
+        long nowMillis = groups.clock().millis();
+        out.arrayHeader(group.consumers().size());
+        for (Consumer consumer : group.consumers().values()) {
+            long active = consumer.activeMillis();
+            out.mapHeader(4);
+            text("name", consumer.name(), out);
+            number("pending", group.pending().of(consumer.name()).size(), out);
+            number("idle", Math.max(0, nowMillis - groups.seenMillis(name, consumer)), out);
+            number(
+                    "inactive",
+                    active == Consumer.NEVER ? active : Math.max(0, nowMillis - active),
+                    out);
+        }
+    }
+
+    /** Writes the groups of {@code XINFO STREAM FULL}, each list limited to {@code count}. */
+    static void inFull(LoadedConsumerGroups groups, long count, RespWriter out) throws IOException {
+        ReplySizeLimit limit =
+                new ReplySizeLimit(groups, "use a smaller COUNT, or XINFO GROUPS and XPENDING");
+        out.arrayHeader(groups.all().size());
+        for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
+            StreamGroup group = named.getValue();
+            NavigableMap<Long, UnackedEntry> all = group.pending().all();
+            long owned =
+                    group.consumers().keySet().stream()
+                            .mapToLong(name -> group.pending().of(name).size())
+                            .sum();
+            limit.addRow(named.getKey());
+            out.mapHeader(8);
+            text("name", named.getKey(), out);
+            position(groups, group, out);
+            number("pel-count", all.size(), out);
+            number("nacked-count", all.size() - owned, out);
+            pending(all, count, /* withConsumers= */ true, limit, out);
+            out.bulk("consumers");
+            out.arrayHeader(group.consumers().size());
+            for (Consumer consumer : group.consumers().values()) {
+                NavigableMap<Long, UnackedEntry> own = group.pending().of(consumer.name());
+                limit.addRow(consumer.name());
+                out.mapHeader(5);
+                text("name", consumer.name(), out);
+                number("seen-time", groups.seenMillis(named.getKey(), consumer), out);
+                number("active-time", consumer.activeMillis(), out);
+                number("pel-count", own.size(), out);
+                pending(own, count, /* withConsumers= */ false, limit, out);
+            }
+        }
+    }
+
+    /** Writes {@code last-delivered-id}, {@code entries-read} and {@code lag}. */
+    private static void position(LoadedConsumerGroups groups, StreamGroup group, RespWriter out)
+            throws IOException {
+        GroupDeliveryPosition position = group.position();
+        long lag = groups.lagOf(group);
+        text("last-delivered-id", position.last().id(), out);
+        out.bulk("entries-read");
+        if (position.entriesRead() == GroupDeliveryPosition.UNKNOWN) {
+            out.nullValue();
+        } else {
+            out.integer(position.entriesRead());
+            if (position.next() > 0) { // as in Redis, ENTRIESREAD applies only after an entry
+                lag = Math.clamp(groups.stream().end() - position.entriesRead(), 0, lag);
+            }
+        }
+        number("lag", lag, out);
+    }
+
+    private static void pending(
+            NavigableMap<Long, UnackedEntry> list,
+            long count,
+            boolean withConsumers,
+            ReplySizeLimit limit,
+            RespWriter out) {
+        List<UnackedEntry> shown = list.values().stream().limit(count).toList();
+        out.bulk("pending");
+        out.arrayHeader(shown.size());
+        for (UnackedEntry pending : shown) {
+            String consumer =
+                    withConsumers ? Objects.requireNonNullElse(pending.consumer(), "") : "";
+            limit.addRow(consumer);
+            out.arrayHeader(withConsumers ? 4 : 3);
+            out.bulk(pending.entry().id());
+            if (withConsumers) {
+                out.bulk(consumer);
+            }
+            out.integer(pending.consumer() == null ? 0 : pending.sinceMillis());
+            out.integer(pending.deliveries());
+        }
+    }
+
+    private static void text(String name, String value, RespWriter out) {
+        out.bulk(name);
+        out.bulk(value);
+    }
+
+    private static void number(String name, long value, RespWriter out) {
+        out.bulk(name);
+        out.integer(value);
+    }
+}

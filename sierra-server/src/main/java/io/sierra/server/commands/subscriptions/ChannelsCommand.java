@@ -1,0 +1,43 @@
+package io.sierra.server.commands.subscriptions;
+
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.ServerCommand;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.Arguments;
+import java.util.List;
+
+/**
+ * Implements Redis's pub/sub commands, whose channels carry stored events: {@code SUBSCRIBE channel
+ * …}, {@code UNSUBSCRIBE [channel …]}, {@code PSUBSCRIBE pattern …} and {@code PUNSUBSCRIBE
+ * [pattern …]}.
+ */
+final class ChannelsCommand implements ServerCommand.NonTransactional {
+
+    @Override
+    public boolean goesWithMessages() {
+        return true;
+    }
+
+    @Override
+    public Request parse(ArgumentCursor words, CommandDispatcher client) {
+        words.requireCount();
+        Arguments request = words.request();
+        ClientPubSubSubscriptions channels = ClientPubSubSubscriptions.of(client);
+
+        return switch (words.command()) {
+            case "subscribe" ->
+                    Request.Follow.ofConsumer(
+                            List.of(),
+                            () -> channels.latestOfChannels(request),
+                            () -> channels.subscribe(request));
+            case "psubscribe" ->
+                    Request.Follow.ofConsumer(
+                            List.of(),
+                            () -> channels.latestOfPatterns(request),
+                            () -> channels.subscribeByPattern(request));
+            case "unsubscribe" -> new Request.Now(() -> channels.unsubscribe(request));
+            default -> new Request.Now(() -> channels.unsubscribeByPattern(request));
+        };
+    }
+}

@@ -1,0 +1,242 @@
+package io.sierra.server.commands.subscriptions;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.groups.GroupException;
+import io.sierra.protocol.command.Command.StreamStart;
+import io.sierra.protocol.command.Command.Subscribe;
+import io.sierra.protocol.command.Command.SubscribePartitions;
+import io.sierra.protocol.command.Command.SubscribeStreams;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.ClientCommandState;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventFilterFactory;
+import io.sierra.server.commands.GroupCommandSupport;
+import io.sierra.server.commands.push.DefaultPushFormat;
+import io.sierra.server.commands.push.PushFormat;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.check.SegmentFile.Kind;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens, tracks and ends the event subscriptions of one client connection, and accounts for their
+ * memory.
+ */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+public final class ClientSubscriptionManager implements ClientCommandState {
+    private static final String NO_PUSHES =
+            "NOPROTO this command needs RESP3 push messages: send HELLO 3 first, or use SUBSCRIBE"
+                + " sierra:stream:<id>, SUBSCRIBE sierra:all, EREAD or EPREAD, which work in RESP2";
+
+    private final CommandDispatcher client;
+
+    private final SubscriptionRegistry registry;
+
+    private final Map<UUID, ClientSubscription> subscriptions = new LinkedHashMap<>();
+    private long heldBytes;
+
+    public ClientSubscriptionManager(CommandDispatcher client) {
+        this.client = client;
+        this.registry = SubscriptionRegistry.of(client);
+    }
+
+    public static ClientSubscriptionManager of(CommandDispatcher client) {
+        return client.state(
+                Kind.SUBSCRIPTIONS,
+                ClientSubscriptionManager.class,
+                ClientSubscriptionManager::new);
+    }
+
+    @Override
+    public boolean isBusy() {
+        return count() > 0;
+    }
+
+    @Override
+    public void end(@Nullable Failure reason) {
+        endAll(reason == null ? null : ErrorReplies.of(reason));
+    }
+
+    public int count() {
+        return subscriptions.size();
+    }
+
+    @Override
+    public long heldBytes() {
+        return heldBytes;
+    }
+
+    /** Returns the streams that a subscription names. */
+    static List<StreamId> streamsOf(Subscribe command) {
+        return command instanceof SubscribeStreams(var starts, _, _)
+                ? starts.stream().map(StreamStart::streamId).toList()
+                : List.of();
+    }
+
+    static Request.Follow request(Subscribe command, CommandDispatcher client) {
+        return Request.Follow.ofConsumer(
+                streamsOf(command),
+                () -> client.node().subscriptions().latestOf(command),
+                () -> of(client).subscribe(command));
+    }
+
+    static Request.Follow request(
+            String group, SubscribePartitions command, CommandDispatcher client) {
+        return Request.Follow.ofConsumer(
+                List.of(),
+                IntStream::empty, // only a new group resolves LATEST
+                () -> of(client).join(group, command));
+    }
+
+    /** Joins a consumer group. The reply is sent once the membership is committed. */
+    private void join(String group, SubscribePartitions command) {
+        int partitions = client.node().partitioning().partitionCount();
+        requireSubscribable(client.node().subscriptions().problemWithCount(partitions));
+        GroupCommandSupport.requirePermissions(client, group, command.options().streamPrefix());
+        ClientSubscription subscription =
+                new ClientSubscription(
+                        client.connection(), PushFormat.of(command.options()), this::forget);
+        ConsumerGroupMemberFeed feed =
+                new ConsumerGroupMemberFeed(
+                        group,
+                        client.session().name(),
+                        client.commands().groups(),
+                        client.stalenessGuard(),
+                        command,
+                        subscription);
+        subscription.bind(feed);
+        add(subscription, feed.heldBytes());
+        client.async()
+                .beginBlocking(() -> {
+                    try {
+                        feed.join();
+                        return () -> {
+                            confirm(feed.id(), command.options().pushKind() == null);
+                            feed.start();
+                        };
+                    } catch (GroupException | IOException | RuntimeException e) {
+                        return () -> {
+                            forget(subscription);
+                            throw GroupCommandSupport.refusal(e);
+                        };
+                    }
+                });
+    }
+
+    private void requireSubscribable(@Nullable Failure problem) {
+        client.session().enablePushesIfInteractive();
+        if (client.session().version() != RespVersion.RESP3) {
+            throw new RefusedException(NO_PUSHES);
+        }
+        Failure reason = problem != null ? problem : client.stalenessGuard().cutOffFailure();
+        if (reason != null) {
+            throw new RefusedException(reason);
+        }
+    }
+
+    private void subscribe(Subscribe command) {
+        requireSubscribable(client.node().subscriptions().problemWith(command));
+        requireSubscribable(reserve(bytesOf(command)));
+        PushFormat format = PushFormat.of(command.options());
+        ClientSubscription opened = open(command, EventFilterFactory.of(command.options()), format);
+        confirm(opened.id(), command.options().pushKind() == null);
+        opened.feed().start();
+    }
+
+    /** Returns the memory that a subscription holds until it ends. */
+    long bytesOf(Subscribe command) {
+        return SubscriptionMemoryEstimator.of(
+                command, client.node().partitioning().partitionCount());
+    }
+
+    /** Reserves memory for the subscriptions of the current command; returns null on success. */
+    @Nullable Failure reserve(long bytes) {
+        return client.connection().takeMemory(bytes, bytes);
+    }
+
+    /** Opens a validated subscription. The caller sends the reply and then starts the feed. */
+    ClientSubscription open(Subscribe command, EventFilter filter, PushFormat format) {
+        ClientSubscription subscription =
+                new ClientSubscription(client.connection(), format, this::forget);
+        EventFilter wanted =
+                client.access().seen(EventFilterFactory.withoutPending(command, filter));
+        subscription.bind(
+                client.node()
+                        .subscriptions()
+                        .open(command, wanted, client.stalenessGuard(), subscription));
+        add(subscription, bytesOf(command));
+        return subscription;
+    }
+
+    private void add(ClientSubscription subscription, long bytes) {
+        subscriptions.put(subscription.id(), subscription);
+        subscription.setHeldBytes(bytes);
+        heldBytes += bytes;
+        registry.add(subscription);
+    }
+
+    private void confirm(UUID id, boolean withPush) {
+        RespWriter out = client.reply();
+        if (withPush) {
+            DefaultPushFormat.confirmation(id, subscriptions.size(), out);
+        } else {
+            out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        }
+    }
+
+    /** Returns the subscription with this id, whichever client owns it. */
+    ClientSubscription find(UUID id) {
+        ClientSubscription subscription = registry.get(id);
+        if (subscription == null) {
+            throw new RefusedException(new Failure.NoSuchSubscription());
+        }
+        return subscription;
+    }
+
+    /** Ends a subscription of any client, without sending an error to its owner. */
+    void unsubscribe(ClientSubscription subscription) {
+        subscription.cancel();
+        registry.remove(subscription);
+        if (subscription.connection() == client.connection()) {
+            remove(subscription);
+        } else {
+            subscription.connection().eventLoop().execute(subscription::forget);
+        }
+    }
+
+    private void forget(ClientSubscription subscription) {
+        subscription.cancel();
+        registry.remove(subscription);
+        remove(subscription);
+    }
+
+    private void remove(ClientSubscription subscription) {
+        if (subscriptions.remove(subscription.id()) != null) {
+            heldBytes -= subscription.heldBytes();
+        }
+    }
+
+    /** Ends all subscriptions, sending each the error {@code reason} unless that is null. */
+    public void endAll(@Nullable String reason) {
+        for (ClientSubscription subscription : subscriptions.values()) {
+            subscription.cancel();
+            registry.remove(subscription);
+            if (reason != null) {
+                subscription.writeError(reason, client.reply());
+            }
+        }
+        subscriptions.clear();
+        heldBytes = 0;
+    }
+}

@@ -1,0 +1,366 @@
+package io.sierra.server.commands.subscriptions;
+
+import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.groups.GroupAdmin;
+import io.sierra.groups.GroupManager;
+import io.sierra.groups.state.GroupFilter;
+import io.sierra.groups.state.GroupProblemReport;
+import io.sierra.groups.state.GroupSettings;
+import io.sierra.groups.state.GroupSummary;
+import io.sierra.groups.state.MemberStall;
+import io.sierra.groups.state.MemberState;
+import io.sierra.groups.state.MemberTimeout;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.GroupCommandSupport;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.ReplyKey;
+import io.sierra.server.resp.RespWriter;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the replies that list and describe partition-based consumer groups: those to {@code ESUBS
+ * GROUPS}, {@code ESUBS GROUP} and {@code EGROUP INFO}.
+ */
+final class ConsumerGroupReplies {
+    private static final ReplyKey GROUP = ReplyKey.of("group");
+    private static final ReplyKey LAG = ReplyKey.of("lag");
+    private static final ReplyKey MEMBERS = ReplyKey.of("members");
+    private static final ReplyKey NAME = ReplyKey.of("name");
+    private static final ReplyKey NODE = ReplyKey.of("node");
+    private static final ReplyKey PARTITIONS = ReplyKey.of("partitions");
+    private static final ReplyKey UNREADABLE = ReplyKey.of("unreadable");
+    private static final ReplyKey HANG = ReplyKey.of("hang");
+    private static final ReplyKey LAST_TIMEOUT = ReplyKey.of("last_timeout");
+    private static final ReplyKey CLIENT = ReplyKey.of("client");
+    private static final ReplyKey TIME = ReplyKey.of("time");
+    private static final ReplyKey MAX_DELIVERIES = ReplyKey.of("max_deliveries");
+    private static final ReplyKey SET_ASIDE = ReplyKey.of("set_aside");
+    private static final ReplyKey PAUSES = ReplyKey.of("pauses");
+    private static final ReplyKey FILTER = ReplyKey.of("filter");
+    private static final ReplyKey BACKOFF = ReplyKey.of("backoff");
+
+    private static final int DEFAULT_COUNT = 100;
+    private static final int MAX_COUNT = 1_000;
+    private static final Pattern CURSOR = Pattern.compile("(\\d{1,5})/(.+)", Pattern.DOTALL);
+
+    private ConsumerGroupReplies() {}
+
+    static void writeSettings(GroupSettings settings, RespWriter out) {
+        out.mapHeader(4);
+        out.bulk("filter_version");
+        out.integer(settings.filterVersion());
+        out.key(MEMBERS);
+        out.integer(settings.liveMembers());
+        out.key(MAX_DELIVERIES);
+        out.integer(settings.maxDeliveries());
+        out.key(BACKOFF);
+        out.integer(settings.backoffMillis());
+    }
+
+    /** Replies with a page of one group's parked and delayed streams. */
+    static void answerPage(ArgumentCursor words, CommandDispatcher client) {
+        String name = GroupCommandSupport.takeGroup(words);
+        String cursor = "";
+        long count = DEFAULT_COUNT;
+        while (!words.atEnd()) {
+            if (words.takeKeyword("AFTER")) {
+                cursor = words.takeText("cursor after AFTER");
+            } else if (words.takeKeyword("COUNT")) {
+                count = words.takeNumber("number after COUNT");
+            } else {
+                throw words.unexpected("the option AFTER or COUNT");
+            }
+        }
+        if (count < 1 || count > MAX_COUNT) {
+            throw ArgumentCursor.invalidArgument(
+                    "COUNT must be 1 to %d, but got %d".formatted(MAX_COUNT, count));
+        }
+        Predicate<String> isVisible = visibilityOf(client.access().limits());
+        if (!isVisible.test(GroupManager.streamOf(name).toString())) {
+            throw new RefusedException(
+                    "NOPERM this command needs permission to read the stream "
+                            + GroupManager.streamOf(name));
+        }
+        GroupProblemReport.Cursor after = cursorOf(cursor);
+        int size = (int) count;
+        GroupCommandSupport.beginBlocking(
+                client,
+                () -> {
+                    GroupProblemReport.Page page =
+                            client.commands()
+                                    .groups()
+                                    .admin()
+                                    .failedStreams(name, isVisible, after, size);
+                    return () -> write(page, client.connection().reply());
+                });
+    }
+
+    private static GroupProblemReport.Cursor cursorOf(String text) {
+        Matcher cursor = CURSOR.matcher(text);
+        if (cursor.matches()) {
+            return new GroupProblemReport.Cursor(
+                    Integer.parseInt(cursor.group(1)), cursor.group(2));
+        }
+        if (!text.isEmpty()) {
+            throw ArgumentCursor.invalidArgument(
+                    "the cursor after AFTER must be the field next of an earlier reply, or empty");
+        }
+        return new GroupProblemReport.Cursor(/* partitionId= */ 0, /* stream= */ "");
+    }
+
+    private static Predicate<String> visibilityOf(@Nullable User limits) {
+        return stream -> limits == null || limits.sees(StreamId.of(stream));
+    }
+
+    private static void write(GroupProblemReport.Page page, RespWriter out) {
+        out.mapHeader(2);
+        out.key(SET_ASIDE);
+        out.arrayHeader(page.streams().size());
+        page.streams().forEach(event -> write(event, out));
+        out.bulk("next");
+        if (page.next() == null) {
+            out.nullValue();
+        } else {
+            out.bulk(page.next().partitionId() + "/" + page.next().stream());
+        }
+    }
+
+    /** Lists the groups, with the failures of one stream, or for null of any stream. */
+    static void answer(CommandDispatcher client, @Nullable String stream) {
+        User limits = client.access().limits();
+        IncrementalArrayReply reply =
+                new IncrementalArrayReply(
+                        client, "list the groups with ESTREAMS PREFIX $group- instead");
+        StalenessGuard guard = client.stalenessGuard();
+        GroupCommandSupport.beginBlocking(
+                client,
+                () -> {
+                    boolean isLagKnown =
+                            ConfirmedPartitions.await(client.node(), guard).coversAll();
+                    return find(
+                            limits, stream, isLagKnown, client.commands().groups().admin(), reply);
+                });
+    }
+
+    private static Runnable find(
+            @Nullable User limits,
+            @Nullable String stream,
+            boolean isLagKnown,
+            GroupAdmin all,
+            IncrementalArrayReply reply)
+            throws IOException {
+        Predicate<String> isChosen = id -> stream == null || stream.equals(id);
+        all.forEach(
+                isChosen.and(visibilityOf(limits)),
+                (group, report) -> {
+                    if (limits == null || limits.sees(GroupManager.streamOf(group.name()))) {
+                        reply.add(out -> write(group, report, isLagKnown, out));
+                    }
+                });
+        return reply::send;
+    }
+
+    /** Lists the Java processors that a loss has moved back. */
+    static void answerRewound(CommandDispatcher client) {
+        Predicate<String> isVisible = visibilityOf(client.access().limits());
+        IncrementalArrayReply reply =
+                new IncrementalArrayReply(client, "search the log for $processor- instead");
+        GroupCommandSupport.beginListing(
+                client, () -> findRewound(isVisible, client.commands().groups().admin(), reply));
+    }
+
+    private static Runnable findRewound(
+            Predicate<String> isVisible, GroupAdmin all, IncrementalArrayReply reply)
+            throws IOException {
+        for (var processor : all.rewoundProcessors().entrySet()) {
+            String stream = processor.getKey().toString();
+            if (isVisible.test(stream)) {
+                reply.add(out -> {
+                    out.mapHeader(2);
+                    out.bulk("processor");
+                    out.bulk(stream.substring(SystemStreamKind.PROCESSOR.id().length()));
+                    write(processor.getValue(), out);
+                });
+            }
+        }
+        return reply::send;
+    }
+
+    /** Writes one group. Fields that report problems are omitted when empty. */
+    private static void write(
+            GroupSummary status, GroupProblemReport report, boolean isLagKnown, RespWriter out) {
+        List<Integer> unreadable = status.group().unreadable();
+        MemberTimeout timeout = status.group().lastTimeout();
+        int maxDeliveries = status.group().maxDeliveries();
+        List<GroupProblemReport.Failed> parked = report.parked();
+        List<GroupProblemReport.Failed> pauses = report.pauses();
+        GroupProblemReport.Rewind rewind =
+                report.rewind() == null || report.rewind().rewound().isEmpty()
+                        ? null
+                        : report.rewind();
+        int retrying = report.counts().retrying();
+        out.mapHeader(
+                5
+                        + (retrying == 0 ? 0 : 1)
+                        + (rewind == null ? 0 : 1)
+                        + (pauses.isEmpty() ? 0 : 1)
+                        + (unreadable.isEmpty() ? 0 : 1)
+                        + (timeout == null ? 0 : 1)
+                        + (maxDeliveries == 0 ? 0 : 1)
+                        + (parked.isEmpty() ? 0 : 3));
+        out.key(GROUP);
+        out.bulk(status.name());
+        out.key(LAG);
+        if (isLagKnown) {
+            out.integer(status.lag());
+        } else {
+            out.nullValue();
+        }
+        out.key(MEMBERS);
+        out.arrayHeader(status.group().members().size());
+        for (MemberState member : status.group().members()) {
+            write(member, status.countOf(member), out);
+        }
+        if (!unreadable.isEmpty()) {
+            out.key(UNREADABLE);
+            out.arrayHeader(unreadable.size());
+            unreadable.forEach(out::integer);
+        }
+        if (timeout != null) {
+            out.key(LAST_TIMEOUT);
+            write(timeout.client(), timeout.atMillis(), out);
+        }
+        if (maxDeliveries > 0) {
+            out.key(MAX_DELIVERIES);
+            out.integer(maxDeliveries);
+        }
+        if (!parked.isEmpty()) {
+            out.key(SET_ASIDE);
+            out.arrayHeader(parked.size());
+            parked.forEach(event -> write(event, out));
+        }
+        if (!pauses.isEmpty()) {
+            out.key(PAUSES);
+            out.arrayHeader(pauses.size());
+            pauses.forEach(event -> write(event, out));
+        }
+        out.key(FILTER);
+        write(status.group().filter(), report, out);
+        out.key(BACKOFF);
+        out.integer(report.backoffMillis());
+        if (!parked.isEmpty()) {
+            out.bulk("parked_streams");
+            out.integer(report.counts().parked());
+            out.bulk("delayed_streams");
+            out.integer(report.counts().delayed());
+        }
+        if (rewind != null) {
+            write(rewind, out);
+        }
+        if (retrying > 0) {
+            out.bulk("retrying_streams");
+            out.integer(retrying);
+        }
+    }
+
+    private static void write(GroupProblemReport.Rewind rewind, RespWriter out) {
+        out.bulk("rewound");
+        out.arrayHeader(rewind.rewound().size());
+        rewind.rewound()
+                .forEach((id, next) -> {
+                    out.mapHeader(3);
+                    out.bulk("partition_id");
+                    out.integer(id);
+                    out.bulk("next");
+                    out.integer(next);
+                    out.key(TIME);
+                    out.integer(rewind.millis());
+                });
+    }
+
+    private static void write(GroupFilter filter, GroupProblemReport report, RespWriter out) {
+        out.mapHeader(report.rolledBackFrom() == 0 ? 4 : 5);
+        out.bulk("names");
+        out.bulkArray(filter.names());
+        List<String> prefixes =
+                filter.streamPrefix().isEmpty() ? List.of() : filter.prefixes().each();
+        out.bulk("stream_prefixes");
+        out.bulkArray(prefixes);
+        out.bulk("erasures");
+        out.bool(report.filter().hasErasures());
+        out.bulk("version");
+        out.integer(report.filter().version());
+        if (report.rolledBackFrom() != 0) {
+            out.bulk("rolled_back_from");
+            out.integer(report.rolledBackFrom());
+        }
+    }
+
+    /** Writes a failed event, without the fields that are unknown or do not apply. */
+    private static void write(GroupProblemReport.Failed event, RespWriter out) {
+        GroupProblemReport.Contents contents = event.contents();
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        if (event.stream() != null) {
+            fields.put("stream_id", event.stream());
+            fields.put("stream_version", event.version());
+        }
+        fields.put("time", event.parkedMillis() == 0 ? null : event.parkedMillis());
+        fields.put("member", event.member());
+        fields.put("partition_id", event.partitionId());
+        if (contents != null) {
+            fields.put("partition_key", contents.partitionKey());
+            fields.put("event_name", contents.name());
+            fields.put("reason", contents.reason());
+        }
+        fields.put("cause", event.cause().name().toLowerCase(Locale.ROOT));
+        fields.put("deliveries", event.deliveries() == 0 ? null : event.deliveries());
+        fields.put(
+                "next_attempt", event.nextAttemptMillis() == 0 ? null : event.nextAttemptMillis());
+        fields.values().removeIf(Objects::isNull);
+        out.mapHeader(fields.size());
+        fields.forEach((key, value) -> {
+            out.bulk(key);
+            if (value instanceof Number number) {
+                out.integer(number.longValue());
+            } else {
+                out.bulk(String.valueOf(value));
+            }
+        });
+    }
+
+    private static void write(MemberState member, int partitions, RespWriter out) {
+        MemberStall stall = member.stall();
+        out.mapHeader(stall == null ? 3 : 4);
+        out.key(NAME);
+        out.bulk(member.name());
+        out.key(NODE);
+        out.integer(member.node());
+        out.key(PARTITIONS);
+        out.integer(partitions);
+        if (stall != null) {
+            out.key(HANG);
+            write(stall.client(), stall.sinceMillis(), out);
+        }
+    }
+
+    private static void write(String client, long millis, RespWriter out) {
+        out.mapHeader(2);
+        out.key(CLIENT);
+        out.bulk(client);
+        out.key(TIME);
+        out.integer(millis);
+    }
+}

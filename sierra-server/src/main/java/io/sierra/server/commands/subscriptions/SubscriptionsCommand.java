@@ -1,0 +1,283 @@
+package io.sierra.server.commands.subscriptions;
+
+import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.cluster.subscription.SubscriptionProgress;
+import io.sierra.cluster.subscription.SubscriptionProgress.Position;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.ArgumentCursor;
+import io.sierra.server.commands.CommandDispatcher;
+import io.sierra.server.commands.EventLoopCommand;
+import io.sierra.server.commands.LongPollReply;
+import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.consumers.ConsumerLagCalculator;
+import io.sierra.server.consumers.FeedConsumerStatus;
+import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.ReplyKey;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.state.KnownPartitionEndsCheck;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code ESUBS [POSITIONS n | GROUPS [STREAM id] | GROUP name [AFTER cursor] [COUNT n] | WORKERS [n
+ * [stream]] | REWOUND]}: lists the subscriptions and named pollers of all clients, or the consumer
+ * groups, with their progress.
+ */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+final class SubscriptionsCommand extends EventLoopCommand {
+    private static final int DEFAULT_POSITIONS = 10;
+
+    private static final ReplyKey SUBSCRIPTION_ID = ReplyKey.of("subscription_id");
+    private static final ReplyKey CLIENT_ID = ReplyKey.of("client_id");
+    private static final ReplyKey ADDRESS = ReplyKey.of("address");
+    private static final ReplyKey NAME = ReplyKey.of("name");
+    private static final ReplyKey USER = ReplyKey.of("user");
+    private static final ReplyKey GROUP = ReplyKey.of("group");
+    private static final ReplyKey IDLE_MS = ReplyKey.of("idle_ms");
+    private static final ReplyKey STREAMS = ReplyKey.of("streams");
+    private static final ReplyKey PARTITIONS = ReplyKey.of("partitions");
+    private static final ReplyKey SENT = ReplyKey.of("sent");
+    private static final ReplyKey ACKNOWLEDGED = ReplyKey.of("acknowledged");
+    private static final ReplyKey WINDOW = ReplyKey.of("window");
+    private static final ReplyKey LAG = ReplyKey.of("lag");
+    private static final ReplyKey POSITIONS = ReplyKey.of("positions");
+    private static final ReplyKey PARTITION_ID = ReplyKey.of("partition_id");
+    private static final ReplyKey STREAM_ID = ReplyKey.of("stream_id");
+    private static final ReplyKey NEXT = ReplyKey.of("next");
+    private static final ReplyKey END = ReplyKey.of("end");
+
+    /** A subscription and its progress, which is null if it could not be determined. */
+    private record SubscriptionStatus(
+            ClientSubscription subscription, @Nullable SubscriptionProgress progress) {
+        boolean isVisibleTo(@Nullable User limits) {
+            return limits == null
+                    || (progress != null
+                            && progress.positions().stream()
+                                    .map(Position::stream)
+                                    .allMatch(stream -> stream == null || limits.sees(stream)));
+        }
+    }
+
+    @Override
+    protected void answer(ArgumentCursor words, CommandDispatcher client) {
+        if (words.takeKeyword("GROUP")) {
+            ConsumerGroupReplies.answerPage(words, client);
+        } else {
+            answer(words.request(), client);
+        }
+    }
+
+    @Override
+    protected void answer(Arguments request, CommandDispatcher client) {
+        User limits = client.access().limits();
+        if (request.count() == 2 && request.is(1, "GROUPS")) {
+            ConsumerGroupReplies.answer(client, /* stream= */ null);
+            return;
+        }
+        if (request.count() == 2 && request.is(1, "REWOUND")) {
+            ConsumerGroupReplies.answerRewound(client);
+            return;
+        }
+        if (request.count() == 4 && request.is(1, "GROUPS") && request.is(2, "STREAM")) {
+            ConsumerGroupReplies.answer(client, request.text(3));
+            return;
+        }
+
+        if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
+            StreamGroupReplies.answer(request, client);
+            return;
+        }
+        boolean isPlain = request.count() == 1;
+        if (!isPlain && !(request.count() == 3 && request.is(1, "POSITIONS"))) {
+            throw new RefusedException(
+                    "ERR syntax error, expected ESUBS [POSITIONS n] or ESUBS GROUPS or ESUBS"
+                        + " WORKERS [n [stream]] or ESUBS GROUP name [AFTER cursor] [COUNT n] or"
+                        + " ESUBS REWOUND");
+        }
+        if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
+            throw new RefusedException("ERR POSITIONS must be a non-negative integer");
+        }
+        int maxPositions = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
+        IncrementalArrayReply reply =
+                new IncrementalArrayReply(client, "ask for fewer POSITIONS, or use CLIENT LIST");
+        StalenessGuard guard = client.stalenessGuard();
+        client.async().beginBlocking(() -> find(limits, maxPositions, guard, client, reply));
+    }
+
+    /** Collects the subscriptions. May block, because stream ends come from disk or other nodes. */
+    private static Runnable find(
+            @Nullable User limits,
+            int maxPositions,
+            StalenessGuard guard,
+            CommandDispatcher client,
+            IncrementalArrayReply reply) {
+        try {
+            ConfirmedPartitions confirmed = ConfirmedPartitions.await(client.node(), guard);
+            long[] ends = client.node().reader().watermarks(client.node().partitioning());
+            ConsumerLagCalculator calculator =
+                    new ConsumerLagCalculator(client.node().reader(), ends);
+            Function<SubscriptionProgress, OptionalLong> lag =
+                    progress ->
+                            confirmed.covers(progress)
+                                    ? OptionalLong.of(calculator.of(progress))
+                                    : OptionalLong.empty();
+            SubscriptionRegistry.of(client)
+                    .all()
+                    .sorted(
+                            Comparator.comparingLong((ClientSubscription subscription) ->
+                                            subscription.connection().session().id())
+                                    .thenComparing(ClientSubscription::id))
+                    .map(SubscriptionsCommand::entry)
+                    .filter(entry -> entry.isVisibleTo(limits))
+                    .forEachOrdered(
+                            entry -> reply.add(out -> write(entry, lag, maxPositions, out)));
+            addPollers(ends, lag, maxPositions, client, reply);
+            return reply::send;
+        } catch (RefusedException e) {
+            return () -> {
+                throw e;
+            };
+        }
+    }
+
+    private static void addPollers(
+            long[] ends,
+            Function<SubscriptionProgress, OptionalLong> lag,
+            int maxPositions,
+            CommandDispatcher client,
+            IncrementalArrayReply reply) {
+        long now = client.commands().groups().clock().nanoTime();
+        boolean isLagKnown = KnownPartitionEndsCheck.areKnown(client.node());
+        client.frontEnd()
+                .metrics()
+                .pollers()
+                .statuses(now)
+                .forEachOrdered(poller ->
+                        reply.add(out -> {
+                            write(poller, isLagKnown, now, out);
+                            if (isLagKnown) {
+                                write(poller.progress(ends), lag, maxPositions, out);
+                            }
+                        }));
+    }
+
+    /** Starts a poller's map, which has the fields of a subscription and {@code idle_ms}. */
+    private static void write(
+            FeedConsumerStatus poller, boolean hasProgress, long nowNanos, RespWriter out) {
+        out.mapHeader((hasProgress ? 12 : 6) + (poller.group() == null ? 0 : 1));
+        writeIdentity(poller.id(), poller.origin(), poller.name(), poller.group(), out);
+        out.key(IDLE_MS);
+        out.integer(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
+    }
+
+    private static SubscriptionStatus entry(ClientSubscription subscription) {
+        try {
+            return new SubscriptionStatus(subscription, subscription.progress());
+        } catch (IOException | RuntimeException _) {
+            return new SubscriptionStatus(
+                    subscription, /* progress= */ null); // do not fail the whole list
+        }
+    }
+
+    private static void write(
+            SubscriptionStatus entry,
+            Function<SubscriptionProgress, OptionalLong> lag,
+            int maxPositions,
+            RespWriter out) {
+        ClientSubscription subscription = entry.subscription;
+        ClientConnection owner = subscription.connection();
+        SubscriptionProgress progress = entry.progress;
+        String group = subscription.groupName();
+        out.mapHeader((progress == null ? 5 : 11) + (group == null ? 0 : 1));
+        writeIdentity(
+                subscription.id(),
+                LongPollReply.originOf(owner),
+                owner.session().name(),
+                group,
+                out);
+        if (progress != null) {
+            write(progress, lag, maxPositions, out);
+        }
+    }
+
+    private static void writeIdentity(
+            UUID id,
+            FeedConsumerStatus.Origin origin,
+            String name,
+            @Nullable String group,
+            RespWriter out) {
+        out.key(SUBSCRIPTION_ID);
+        out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        out.key(CLIENT_ID);
+        out.integer(origin.clientId());
+        out.key(ADDRESS);
+        out.bulk(origin.address());
+        out.key(NAME);
+        out.bulk(name);
+        out.key(USER);
+        out.bulk(origin.user());
+        if (group != null) {
+            out.key(GROUP);
+            out.bulk(group);
+        }
+    }
+
+    private static void write(
+            SubscriptionProgress progress,
+            Function<SubscriptionProgress, OptionalLong> lag,
+            int maxPositions,
+            RespWriter out) {
+        boolean areStreams = progress.positions().stream().anyMatch(item -> item.stream() != null);
+        out.key(areStreams ? STREAMS : PARTITIONS);
+        out.integer(progress.positions().size());
+        out.key(SENT);
+        out.integer(progress.sentEvents());
+        out.key(ACKNOWLEDGED);
+        out.integer(progress.acknowledgedEvents());
+        out.key(WINDOW);
+        writeIf(progress.window() != Long.MAX_VALUE, progress.window(), out);
+        out.key(LAG);
+        lag.apply(progress).ifPresentOrElse(out::integer, out::nullValue);
+        out.key(POSITIONS);
+        List<Position> shown =
+                progress.positions().stream()
+                        .sorted(Comparator.comparingLong(Position::lag).reversed())
+                        .limit(maxPositions)
+                        .toList();
+        out.arrayHeader(shown.size());
+        shown.forEach(position -> write(position, out));
+    }
+
+    private static void write(Position position, RespWriter out) {
+        StreamId stream = position.stream();
+        out.mapHeader(3);
+        if (stream == null) {
+            out.key(PARTITION_ID);
+            out.integer(position.partitionId());
+        } else {
+            out.key(STREAM_ID);
+            out.bulk(stream.utf8());
+        }
+        out.key(NEXT);
+        writeIf(position.next() != Position.UNKNOWN, position.next(), out);
+        out.key(END);
+        out.integer(position.end());
+    }
+
+    private static void writeIf(boolean isKnown, long value, RespWriter out) {
+        if (isKnown) {
+            out.integer(value);
+        } else {
+            out.nullValue();
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.sierra.tools.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.PartitionKeyRule;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests imports that store only a part of a stream. In a file such as {@code 0a 1b}, each word is
+ * the version and the payload of an exported event. A word without a digit has only a payload.
+ */
+@IntegrationTest
+final class PartialImportTest {
+    private static final String STREAM = "s";
+
+    @TempDir private Path directory;
+    private TransferServerFixture server;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new TransferServerFixture(directory.resolve("store"), /* compacts= */ false);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        server.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a c,a b c,acb", "b c,a b c,bca", "a c e,a b c d e,acebd"})
+    void lineThatIsStoredAfterLaterLines_isReported(String first, String second, String stored)
+            throws IOException {
+        load(events(first));
+
+        assertThat(load(events(second))).contains("not in the order of the file");
+        assertThat(String.join("", server.payloads(STREAM))).isEqualTo(stored);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a b,a b c", "a x,a b", "0a 1b,0a 1b 2c 0a 1b 2c 3d", "0a 1b,2c 3d 2c"})
+    void repeatedLinesAndOtherEvents_areNotReported(String first, String second)
+            throws IOException {
+        load(events(first));
+
+        assertThat(load(events(second))).isEmpty();
+    }
+
+    @Test
+    void exportedLineThatWasSkipped_isAConflictOnceTheServerAcceptsIt() throws IOException {
+        Path file = write(events("5a 6b 7c"));
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(), "INVALIDARG no", command -> command.contains("b"))) {
+            for (int run = 0; run < 2; run++) {
+                assertThat(proxy.run(directory, "import", file.toString(), "--skip-bad").exitCode())
+                        .isZero();
+            }
+        }
+
+        CommandLineResult run = server.importFrom(write(events("5a 6b 7c 8d")));
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("line 3: version 6 of stream s", "--ignore-versions");
+        assertThat(server.payloads(STREAM)).containsExactly("a", "c");
+        assertThat(load(events("5a 6b 7c"), "--ignore-versions"))
+                .contains("not in the order of the file");
+        assertThat(server.payloads(STREAM)).containsExactly("a", "c", "b");
+    }
+
+    @Test
+    void exportsInTheWrongOrder_areReported() throws IOException {
+        load(events("2c"));
+
+        assertThat(load(events("0a 1b"))).contains("2 events received higher versions");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void snapshotAfterARejectedLine_hidesNoEvent(boolean renumbers) throws IOException {
+        String file = write(events("0a 1b 2c") + snapshot(2, "abc") + events("3d")).toString();
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(), "INVALIDARG no", command -> command.contains("b"))) {
+            if (!renumbers) {
+                CommandLineResult run = proxy.run(directory, "import", file, "--skip-bad");
+                assertThat(run.exitCode()).isOne();
+                assertThat(run.err()).contains("--renumber");
+            }
+            assertThat(proxy.run(directory, "import", file, "--skip-bad", "--renumber").exitCode())
+                    .isZero();
+        }
+
+        assertThat(server.state(STREAM)).isEqualTo("abcd");
+    }
+
+    @Test
+    void snapshotWithoutEventsInTheFile_isReportedAsNotRenumbered() throws IOException {
+        assertThat(load(events("0a 1b") + snapshot(0, "a"), "--renumber")).isEmpty();
+
+        assertThat(load(snapshot(1, "ab"), "--renumber")).contains("keep their versions");
+        assertThat(server.snapshots(STREAM)).containsExactly("a", "ab");
+    }
+
+    @Test
+    void erasureOfARenumberedEventFromAnEarlierFile_isReported() throws IOException {
+        assertThat(load(events("2c 3d") + erasure(1), "--erase")).doesNotContain("EERASE");
+
+        assertThat(load(events("4e") + erasure(2), "--erase")).contains("line 2", "EERASE");
+        assertThat(server.payloads(STREAM)).containsExactly("c", "d", "e");
+    }
+
+    @Test
+    void erasure_isReportedIfNoLineConfirmsTheVersions() throws IOException {
+        load(events("0a 1b"));
+
+        assertThat(load(events("2c") + erasure(0), "--erase")).isEmpty();
+        assertThat(load(erasure(1), "--erase")).contains("1 events were erased by version alone");
+        assertThat(server.payloads(STREAM)).containsExactly("", "", "c");
+    }
+
+    @Test
+    void erasureOfAVersionThatTwoEventsHave_isRejected() throws IOException {
+        Path file = write(events("0a 0x 1y") + erasure(1) + erasure(0));
+
+        CommandLineResult run = server.importFrom(file, "--erase");
+
+        assertThat(server.payloads(STREAM)).containsExactly("a", "x", "");
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("line 5", "different events");
+
+        server.call("EERASE", STREAM, 1, 1);
+        assertThat(server.importFrom(file, "--erase", "--skip-bad").exitCode()).isZero();
+        assertThat(server.payloads(STREAM)).containsExactly("a", "", "");
+    }
+
+    @Test
+    void snapshotOfAVersionThatTwoEventsHave_isSkipped() throws IOException {
+        assertThat(load(events("0a 0x") + snapshot(0, "x"), "--renumber"))
+                .contains("1 snapshots were skipped");
+
+        assertThat(server.state(STREAM)).isEqualTo("ax");
+    }
+
+    /** Imports the lines and returns the warnings. */
+    private String load(String lines, String... options) throws IOException {
+        CommandLineResult run = server.importFrom(write(lines), options);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.err();
+    }
+
+    private Path write(String lines) throws IOException {
+        return Files.writeString(directory.resolve("events.jsonl"), lines.replace('\'', '"'));
+    }
+
+    private static String events(String words) {
+        return Stream.of(words.split(" "))
+                .map(PartialImportTest::event)
+                .collect(Collectors.joining());
+    }
+
+    private static String event(String word) {
+        String position =
+                word.length() == 1
+                        ? ""
+                        : ",'stream_version':%c,'partition_sequence':%1$c,'event_id':'%s'"
+                                .formatted(
+                                        word.charAt(0),
+                                        UUID.nameUUIDFromBytes(
+                                                word.getBytes(StandardCharsets.UTF_8)));
+        return "{'stream':'s','name':'N','payload':'%c'%s}%n"
+                .formatted(word.charAt(word.length() - 1), position);
+    }
+
+    private static String snapshot(int version, String state) {
+        return ("{'stream':'s~','name':'N','partition_key':'%s','payload':'%s',"
+                        + "'metadata':{'stream_version':'%d'}}%n")
+                .formatted(key(), state, version);
+    }
+
+    private static String erasure(int version) {
+        return ("{'stream':'$erased','name':'StreamErased','payload':{'stream':'s',"
+                        + "'partition_key':'%s','first_version':%d,'last_version':%d,"
+                        + "'first_sequence':0,'last_sequence':9}}%n")
+                .formatted(key(), version, version);
+    }
+
+    private static UUID key() {
+        return PartitionKeyRule.TAG.keyOf(StreamId.of(STREAM)).toUuid();
+    }
+}

@@ -1,0 +1,209 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.storage.index.StreamKey;
+import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.segment.SegmentCheckpoint;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+
+/**
+ * Indexes, compresses and archives the sealed segments of a bucket during a restore or a repair,
+ * while no store has the bucket open. Different threads may work on different segments.
+ */
+public final class UnopenedBucket implements AutoCloseable {
+    static final String NOT_THE_OWNER = "restore into an empty directory";
+
+    private final Device device;
+    private final StoreMetadata store;
+    private final int bucketId;
+    private final BucketReindexer reindex;
+    private final BucketArchiver archive;
+    private final StreamKey users;
+    private final Set<Integer> segmentsWithUsers = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> segmentsWithDeadlines = ConcurrentHashMap.newKeySet();
+
+    /** Opens a bucket whose first {@code segmentCount} segments may be in cold storage. */
+    public UnopenedBucket(Device device, StoreMetadata store, int bucketId, int segmentCount)
+            throws IOException {
+        this.device = device;
+        this.store = store;
+        this.bucketId = bucketId;
+        this.users =
+                StreamKey.of(
+                        SystemStreams.USERS,
+                        store.partitioning()
+                                .partitionOf(SystemStreams.USERS.defaultPartitionKey()));
+        this.reindex = startReindex();
+        this.archive = new BucketArchiver(bucketId, reindex.files(), segmentCount);
+    }
+
+    private BucketReindexer startReindex() throws IOException {
+        return new BucketReindexer(
+                device,
+                store.storeId(),
+                bucketId,
+                store.partitioning().partitionsOf(bucketId),
+                this::observe);
+    }
+
+    private void observe(UncommittedEntry entry) {
+        if (entry.hasDeadlineRecord()) {
+            segmentsWithDeadlines.add(entry.segmentNumber());
+        }
+        if (entry.lastVersionOf(users.high(), users.low()) >= 0) {
+            segmentsWithUsers.add(entry.segmentNumber());
+        }
+    }
+
+    /** Builds the index of a segment whose successor exists. */
+    public void index(int segmentNumber, long heapBytes) throws IOException {
+        reindex.build(segmentNumber, heapBytes);
+    }
+
+    /** Returns true if an indexed segment has user accounts, which keep the segment local. */
+    public boolean hasUsers(int segmentNumber) {
+        return segmentsWithUsers.contains(segmentNumber);
+    }
+
+    /** Returns true if any indexed segment has a deadline record. */
+    public boolean hasDeadlineRecords() {
+        return !segmentsWithDeadlines.isEmpty();
+    }
+
+    public boolean hasDeadlineRecords(int segmentNumber) {
+        return segmentsWithDeadlines.contains(segmentNumber);
+    }
+
+    /** Returns true if an indexed segment has a committed event of any of the streams. */
+    public boolean indexesAny(int segmentNumber, Collection<StreamKey> streams) throws IOException {
+        long[] keys =
+                streams.stream()
+                        .flatMapToLong(key -> LongStream.of(key.high(), key.low()))
+                        .toArray();
+        return reindex.indexes().hasAnyStream(segmentNumber, keys);
+    }
+
+    /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
+    public List<SegmentCheckpoint.Position> checkpointOf(int segmentNumber) throws IOException {
+        return SegmentEntryIndex.checkpoint(reindex.files(), bucketId, segmentNumber);
+    }
+
+    /** Describes the losses that {@link #index} has found. */
+    public Collection<String> losses() {
+        return reindex.damages().values();
+    }
+
+    /** Returns true if {@link #index} has found that entries are lost. */
+    public boolean hasLosses() {
+        return !losses().isEmpty();
+    }
+
+    /**
+     * Indexes all sealed segments again, oldest first, so that each partition records its first
+     * loss.
+     *
+     * @return the reason for each partition that is offline
+     */
+    public Map<Integer, String> indexInOrder(int sealedCount) throws IOException {
+        CorruptionRecord corruptionRecord = CorruptionRecord.read(device, bucketId, List.of());
+        corruptionRecord.keepOnly(List.of());
+        corruptionRecord.save();
+        try (BucketReindexer ordered = startReindex()) {
+            for (int number = 0; number < sealedCount; number++) {
+                ordered.rebuild(number);
+            }
+            ordered.finish();
+            return ordered.damages();
+        }
+    }
+
+    /** Compresses a segment whose successor exists. Returns the failure, or an empty string. */
+    public String compress(int segmentNumber, BooleanSupplier isCancelled) {
+        // A compressor works on one segment at a time.
+        SegmentCompressor compressor =
+                new SegmentCompressor(
+                        bucketId, reindex.files(), archive, /* onCorruptFrame= */ _ -> {});
+        compressor.compress(segmentNumber, WritePace.PROMPT, isCancelled);
+        return compressor.statusOf(segmentNumber).problem();
+    }
+
+    public BucketArchiver archive() {
+        return archive;
+    }
+
+    /** Renames a file over a segment's data file, and replaces any copy in cold storage. */
+    public void replace(SegmentId segment, String path) throws IOException {
+        try (BucketArchiver.SegmentLock _ =
+                archive.lockSegment(segment.segmentNumber(), () -> false)) {
+            ArchiveIntentLog.beforeReplacing(device, segment);
+            device.rename(path, segment.dataFile());
+            archive.afterErasing(segment, () -> false);
+        }
+    }
+
+    /**
+     * Deletes a segment's files in cold storage. The caller then deletes the notes and the link.
+     *
+     * @param keepsLinked true to keep the file that the segment links to
+     * @throws IOException if another data directory owns the files
+     */
+    public static void deleteColdFiles(Device device, SegmentId segment, boolean keepsLinked)
+            throws IOException {
+        for (ArchivedSegmentFile file : coldFilesOf(device, segment)) {
+            if (isDirectoryDeleted(device, file)) {
+                continue;
+            }
+            file.requireOwner(device, NOT_THE_OWNER);
+            if (!keepsLinked || !file.isLinkedIn(device, segment)) {
+                file.delete(device);
+            }
+        }
+    }
+
+    /** Returns the numbers of the segments that may have an unlinked copy in cold storage. */
+    public static Set<Integer> segmentsWithUnlinkedCopies(Device device, int bucketId)
+            throws IOException {
+        return Set.copyOf(ArchiveIntentLog.segments(device, bucketId));
+    }
+
+    private static List<ArchivedSegmentFile> coldFilesOf(Device device, SegmentId segment)
+            throws IOException {
+        List<ArchivedSegmentFile> files = new ArrayList<>(ArchiveIntentLog.of(device, segment));
+        device.linkTarget(segment.dataFile()).map(ArchivedSegmentFile::new).ifPresent(files::add);
+        return files;
+    }
+
+    /** Throws on an empty mount point, which only hides the directory. */
+    static boolean isDirectoryDeleted(Device device, ArchivedSegmentFile file) throws IOException {
+        Path directory = Path.of(file.directoryPath());
+        return !ColdStorageRoot.open(device, String.valueOf(directory.getParent()))
+                .exists(String.valueOf(directory.getFileName()));
+    }
+
+    /** Returns the directory in cold storage that has a copy of a segment, if any. */
+    public static Optional<String> coldDirectoryOf(Device device, SegmentId segment)
+            throws IOException {
+        return coldFilesOf(device, segment).stream()
+                .findFirst()
+                .map(ArchivedSegmentFile::directoryPath);
+    }
+
+    @Override
+    public void close() {
+        reindex.close();
+    }
+}

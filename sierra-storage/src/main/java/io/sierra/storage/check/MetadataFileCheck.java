@@ -1,0 +1,92 @@
+package io.sierra.storage.check;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.storage.bucket.ArchiveIntentLog;
+import io.sierra.storage.io.ChecksummedFile;
+import io.sierra.storage.io.CorruptFileException;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.ClockStateFile;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+
+/**
+ * Checks the small metadata files of a data directory, and reports each one that the server would
+ * reject or ignore as corrupt.
+ */
+public final class MetadataFileCheck {
+    private final StoreFiles files;
+    private final Device device;
+    private final StoreCheckListener listener;
+
+    /** Reads a file, and throws an exception with advice if the file is corrupt. */
+    public interface Reader {
+        void read() throws IOException;
+    }
+
+    public MetadataFileCheck(StoreFiles files, StoreCheckListener listener) {
+        this.files = files;
+        this.device = files.device();
+        this.listener = listener;
+    }
+
+    /** Checks the files of the storage engine. {@link StoreCheck} covers {@code damage.json}. */
+    public void checkStore() {
+        int bucketCount = files.meta().bucketCount();
+        check("", () -> PendingRewind.readAll(device));
+        check("clock.txt", () -> ClockStateFile.verify(device, bucketCount));
+        for (int bucketId = 0; bucketId < bucketCount; bucketId++) {
+            checkBucket(bucketId);
+        }
+    }
+
+    private void checkBucket(int bucketId) {
+        String directory = SegmentId.bucketDirectory(bucketId);
+        checkDerived(directory + "/erased.json");
+        checkDerived(directory + "/gaps.txt");
+        String healing = directory + "/healing.json";
+        check(
+                healing,
+                () ->
+                        read(
+                                healing,
+                                "start the server, which replaces the file and checks the segments"
+                                        + " of offline partitions again"));
+        check(directory + "/archiving", () -> ArchiveIntentLog.verify(device, bucketId));
+    }
+
+    /** Checks a file that the server recreates if it is missing. */
+    public void checkDerived(String path) {
+        check(path, () -> read(path, "the server ignores the file, and you can delete it"));
+    }
+
+    /** Reports the reader's failure as a finding about the given file or directory. */
+    public void check(String path, Reader reader) {
+        try {
+            reader.read();
+        } catch (NoSuchFileException _) {
+            // The file is optional, or a running server has just deleted it.
+        } catch (IOException e) {
+            listener.found(
+                    new StoreCheckFinding(
+                            StoreCheckFinding.Kind.DATA,
+                            files.describe(path),
+                            /* fileOffset= */ 0,
+                            String.valueOf(e.getMessage()),
+                            List.of()));
+        }
+    }
+
+    private void read(String path, String advice) throws IOException {
+        try {
+            byte[] text = ChecksummedFile.read(device, path);
+            if (path.endsWith(".json") && !new ObjectMapper().readTree(text).isObject()) {
+                throw new CorruptFileException("expected a JSON object");
+            }
+        } catch (CorruptFileException | JsonProcessingException e) {
+            throw new IOException(files.describe(path) + " is corrupt: " + advice, e);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.sierra.storage.clone;
+
+import io.sierra.storage.segment.SegmentId;
+import java.util.Collection;
+import java.util.regex.Pattern;
+
+/**
+ * The name, version and length of one file that a node offers to another node for cloning; see
+ * {@link BucketFileSnapshot}.
+ *
+ * @param name the path below the bucket's directory
+ * @param version differs for any two contents that the donor has had under this name
+ * @param lengthBytes the stored length; for the open segment, the end of its frames
+ */
+public record SnapshotFileInfo(String name, long version, long lengthBytes, boolean isOpenSegment) {
+    private static final String INDEX = "(index\\.eidx|partition\\.pidx|stream\\.sidx)";
+
+    /** Omits temporary files, deadline tables, and the records of cold storage and corruption. */
+    private static final Pattern NAME =
+            Pattern.compile(
+                    String.join(
+                            "|",
+                            "segments/\\d{10}/(data\\.evts|incompressible|(end|part-\\d{1,9})\\.bidx)",
+                            "segments/\\d{10}/(part-\\d{1,9}\\.)?" + INDEX,
+                            "runs/\\d{10}-\\d{10}/" + INDEX,
+                            "catalogue/\\d[a-z0-9.-]{1,80}\\.(cidx|sel)",
+                            "erased\\.json"));
+
+    /** Throws {@link IllegalArgumentException} unless an image may contain such a file. */
+    public SnapshotFileInfo {
+        if (!belongsToImage(name) || lengthBytes < 0) {
+            throw new IllegalArgumentException(
+                    "expected a file of a bucket, but got %s with %d bytes"
+                            .formatted(name, lengthBytes));
+        }
+    }
+
+    static boolean belongsToImage(String name) {
+        return NAME.matcher(name).matches();
+    }
+
+    public static long totalBytes(Collection<SnapshotFileInfo> files) {
+        return files.stream().mapToLong(SnapshotFileInfo::lengthBytes).sum();
+    }
+
+    public boolean isSegment() {
+        return segmentNumber() >= 0;
+    }
+
+    /** Returns the number of the segment whose frames this file holds, or -1. */
+    public int segmentNumber() {
+        return SegmentId.numberInText(name);
+    }
+
+    /** Returns true for a file of an index table, which startup rebuilds if the file is missing. */
+    public boolean isIndex() {
+        return name.endsWith(".eidx") || name.endsWith(".pidx") || name.endsWith(".sidx");
+    }
+
+    public String pathIn(int bucketId) {
+        return SegmentId.bucketDirectory(bucketId) + "/" + name;
+    }
+}

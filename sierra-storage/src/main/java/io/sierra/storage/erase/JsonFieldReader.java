@@ -1,0 +1,31 @@
+package io.sierra.storage.erase;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Reads the top-level scalar fields of a JSON object. */
+final class JsonFieldReader {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private JsonFieldReader() {}
+
+    /** Returns the fields as text, or an empty map if the bytes are not a JSON object. */
+    static Map<String, String> of(byte[] object) {
+        Map<String, String> fields = new HashMap<>();
+        try (JsonParser json = JSON.createParser(object)) {
+            boolean isObject = json.nextToken() == JsonToken.START_OBJECT;
+            while (isObject && json.nextToken() == JsonToken.FIELD_NAME) {
+                json.nextToken();
+                fields.put(json.currentName(), json.getText());
+                json.skipChildren();
+            }
+            return fields;
+        } catch (IOException _) {
+            return Map.of();
+        }
+    }
+}

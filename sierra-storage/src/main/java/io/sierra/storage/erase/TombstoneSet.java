@@ -1,0 +1,301 @@
+package io.sierra.storage.erase;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.segment.FrameReader;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set of tombstones, which readers consult to hide deleted events that compaction may not have
+ * removed from the files yet. Thread-safe.
+ */
+public final class TombstoneSet {
+    /** The empty set, for files without tombstones. */
+    public static final TombstoneSet NONE = new TombstoneSet();
+
+    private final TombstonesByStream erased = new TombstonesByStream();
+    private final TombstonesByStream trimmed = new TombstonesByStream();
+
+    /** Prefix tombstones by partition and number. */
+    private final Map<Integer, Map<Long, StreamPrefixTombstoneMatcher>> prefixes =
+            new ConcurrentHashMap<>();
+
+    /** Numbers of recently committed trims, by partition and by the sequence of the tombstone. */
+    private final Map<Integer, ConcurrentNavigableMap<Long, Long>> numbersBySequence =
+            new ConcurrentHashMap<>();
+
+    @Published private volatile int count;
+    @Published private volatile int added;
+    private Consumer<Tombstone> onAdded = _ -> {};
+    private @Nullable Overflow overflow;
+
+    /** Further tombstones of a set, outside the heap. Always checked after those in the heap. */
+    public interface Overflow {
+        boolean isEmpty();
+
+        boolean hasExpiries();
+
+        /** See {@link TombstoneSet#erase}. */
+        boolean erases(FrameReader event);
+
+        /** See {@link TombstoneSet#expire(FrameReader, long)}. */
+        boolean expires(FrameReader event, long watermark);
+
+        /** See {@link TombstoneSet#mayExpire}. */
+        boolean mayExpire(StreamId stream, int partitionId);
+
+        /** Returns the streams that have a trim, or a few hundred of them if there are more. */
+        Set<StreamId> trimmedStreams();
+
+        /** Returns the prefixes of prefix tombstones, or a few hundred if there are more. */
+        Set<String> expiringPrefixes();
+    }
+
+    /** Makes further tombstones part of this set. Call before the set is shared. */
+    public void include(Overflow further) {
+        overflow = further;
+    }
+
+    /** Announces a tombstone that was added to the {@link Overflow}, as {@link #add} would. */
+    public synchronized void onOverflow(Tombstone tombstone) {
+        added++;
+        onAdded.accept(tombstone);
+    }
+
+    /** Returns the overflow, or null if it has no tombstones. */
+    private @Nullable Overflow usedOverflow() {
+        Overflow further = overflow;
+        return further == null || further.isEmpty() ? null : further;
+    }
+
+    /** Sets the action that runs after a tombstone was added. Call before the set is shared. */
+    public void onAdded(Consumer<Tombstone> action) {
+        onAdded = action;
+    }
+
+    public boolean isEmpty() {
+        return count == 0 && usedOverflow() == null;
+    }
+
+    /** Returns the number of tombstones in the heap. */
+    public int count() {
+        return count;
+    }
+
+    /** Returns how many tombstones were ever added, which lets callers detect additions. */
+    public int added() {
+        return added;
+    }
+
+    /** Adds a tombstone, hiding its events. Returns true if it was not yet in the set. */
+    public synchronized boolean add(Tombstone erasure) {
+        boolean isNew = false;
+        if (erasure.expiry() instanceof Expiry.Prefix prefix) {
+            StreamPrefixTombstoneMatcher tombstone =
+                    new StreamPrefixTombstoneMatcher(erasure, prefix);
+            isNew =
+                    prefixes.computeIfAbsent(erasure.partitionId(), _ -> new ConcurrentHashMap<>())
+                                    .putIfAbsent(tombstone.number(), tombstone)
+                            == null;
+        }
+        for (Tombstone part : erasure.byStream()) {
+            isNew |= indexFor(part).add(part);
+        }
+        if (isNew) {
+            count++;
+            added++;
+            onAdded.accept(erasure);
+        }
+        return isNew;
+    }
+
+    /**
+     * Records the log position of a tombstone, so that reads of an earlier position ignore the
+     * tombstone. Must be called before {@link #add}. A tombstone without a position applies to all
+     * reads.
+     */
+    public void notePosition(Tombstone tombstone, long sequence) {
+        if (tombstone.expiry() != null) {
+            numbersBySequence
+                    .computeIfAbsent(tombstone.partitionId(), _ -> new ConcurrentSkipListMap<>())
+                    .put(sequence, tombstone.number());
+        }
+    }
+
+    private void forgetPositionsUpTo(Tombstone tombstone) {
+        NavigableMap<Long, Long> numbers = numbersBySequence.get(tombstone.partitionId());
+        while (numbers != null
+                && !numbers.isEmpty()
+                && numbers.firstEntry().getValue() <= tombstone.number()) {
+            numbers.pollFirstEntry();
+        }
+    }
+
+    private TombstonesByStream indexFor(Tombstone erasure) {
+        return erasure.expiry() == null ? erased : trimmed;
+    }
+
+    /** Removes a tombstone that compaction has applied, or that was dropped from the log. */
+    public synchronized void remove(Tombstone erasure) {
+        boolean isFound = false;
+        Map<Long, StreamPrefixTombstoneMatcher> tombstones = prefixes.get(erasure.partitionId());
+        if (tombstones != null && erasure.expiry() instanceof Expiry.Prefix) {
+            isFound = tombstones.remove(erasure.number()) != null;
+            if (tombstones.isEmpty()) {
+                prefixes.remove(erasure.partitionId());
+            }
+        }
+        for (Tombstone part : erasure.byStream()) {
+            isFound |= indexFor(part).remove(part);
+        }
+        if (isFound) {
+            count--;
+            forgetPositionsUpTo(erasure);
+        }
+    }
+
+    /** Returns true if a tombstone erases or expires the reader's current event. */
+    public boolean concern(FrameReader event) {
+        return erase(event) || expire(event);
+    }
+
+    /** Returns true if a tombstone erases the event. An erased event keeps its position. */
+    public boolean erase(FrameReader event) {
+        if (erasesInHeap(event)) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.erases(event);
+    }
+
+    private boolean erasesInHeap(FrameReader event) {
+        return count > 0
+                && !erased.isEmpty()
+                && erased.concern(
+                        event.streamId(),
+                        event.partitionId(),
+                        event.streamVersion(),
+                        event.partitionSequence(),
+                        Long.MAX_VALUE);
+    }
+
+    /** Returns true if a tombstone expires the event. */
+    public boolean expire(FrameReader event) {
+        return expireBelow(event, Long.MAX_VALUE) || expiresInOverflow(event, Long.MAX_VALUE);
+    }
+
+    /** Returns true if a tombstone below the given watermark expires the event. */
+    public boolean expire(FrameReader event, long watermark) {
+        return expiresInHeap(event, watermark) || expiresInOverflow(event, watermark);
+    }
+
+    private boolean expiresInOverflow(FrameReader event, long watermark) {
+        Overflow further = usedOverflow();
+        return further != null && further.expires(event, watermark);
+    }
+
+    private boolean expiresInHeap(FrameReader event, long watermark) {
+        if (!expireBelow(event, Long.MAX_VALUE)) {
+            return false;
+        }
+        NavigableMap<Long, Long> numbers = numbersBySequence.get(event.partitionId());
+        Map.Entry<Long, Long> firstUnseen =
+                numbers == null ? null : numbers.ceilingEntry(watermark);
+        return firstUnseen == null || expireBelow(event, firstUnseen.getValue());
+    }
+
+    private boolean expireBelow(FrameReader event, long endNumber) {
+        if (count == 0 || (trimmed.isEmpty() && prefixes.isEmpty())) {
+            return false;
+        }
+        StreamId stream = event.streamId();
+        if (trimmed.concern(
+                stream,
+                event.partitionId(),
+                event.streamVersion(),
+                event.partitionSequence(),
+                endNumber)) {
+            return true;
+        }
+        for (StreamPrefixTombstoneMatcher tombstone :
+                prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
+            if (tombstone.number() < endNumber
+                    && tombstone.concerns(stream, event.partitionSequence())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns true if a tombstone may expire events of the stream. */
+    public boolean mayExpire(StreamId stream, int partitionId) {
+        if (trimmed.has(stream)
+                || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
+                        .anyMatch(tombstone -> tombstone.covers(stream))) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.mayExpire(stream, partitionId);
+    }
+
+    /** Returns true if any tombstone expires events. */
+    public boolean hasExpiries() {
+        if (!trimmed.isEmpty() || !prefixes.isEmpty()) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.hasExpiries();
+    }
+
+    /** Returns up to {@code limit} streams that have a trim tombstone. */
+    public List<StreamId> trimmedStreams(int limit) {
+        List<StreamId> streams = trimmed.streams(limit);
+        Overflow further = usedOverflow();
+        return further == null
+                ? streams
+                : Stream.concat(streams.stream(), further.trimmedStreams().stream())
+                        .distinct()
+                        .limit(limit)
+                        .toList();
+    }
+
+    /** Returns the stream prefixes of all prefix tombstones. */
+    public Set<String> expiringPrefixes() {
+        Set<String> all =
+                prefixes.values().stream()
+                        .flatMap(tombstones -> tombstones.values().stream())
+                        .map(StreamPrefixTombstoneMatcher::prefix)
+                        .collect(Collectors.toCollection(HashSet::new));
+        Overflow further = usedOverflow();
+        if (further != null) {
+            all.addAll(further.expiringPrefixes());
+        }
+        return all;
+    }
+
+    /** Returns true if a tombstone changes any event in the frame. Rewinds the reader's events. */
+    public boolean concernAny(FrameReader frame) {
+        boolean isFound = false;
+        if (!isEmpty() && frame.kind().hasEvents()) {
+            frame.rewindEvents();
+            while (!isFound && frame.nextEvent()) {
+                isFound =
+                        (!frame.isErased() && erase(frame))
+                                || (!frame.isExpired() && expire(frame));
+            }
+            frame.rewindEvents();
+        }
+        return isFound;
+    }
+}

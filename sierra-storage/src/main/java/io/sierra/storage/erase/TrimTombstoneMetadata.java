@@ -1,0 +1,53 @@
+package io.sierra.storage.erase;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * Optional fields of a {@code StreamTrimmed} or {@code PrefixExpired} tombstone. They do not affect
+ * which events expire. Tombstones written by 0.2.0 have none of them.
+ *
+ * @param latestMillis latest timestamp among the events that this tombstone and its predecessors
+ *     removed, or {@link #UNKNOWN}
+ * @param previousNumber version in {@code $erased} of the newest predecessor: a tombstone for the
+ *     same stream or prefix that was committed when this one was created. -1 if there was none
+ * @param isByAge whether a {@code DAYS} retention policy issued this stream tombstone
+ */
+public record TrimTombstoneMetadata(long latestMillis, long previousNumber, boolean isByAge) {
+    /** Value of {@link #latestMillis} if no time is recorded. */
+    public static final long UNKNOWN = -1;
+
+    public static final TrimTombstoneMetadata NONE =
+            new TrimTombstoneMetadata(UNKNOWN, -1, /* isByAge= */ false);
+
+    private static final String LATEST = "latest_time";
+    private static final String PREVIOUS = "previous";
+    private static final String BY_AGE = "by_age";
+
+    /** Reads the fields from the payload of a tombstone. */
+    public static TrimTombstoneMetadata parse(byte[] payload) {
+        Map<String, String> fields = JsonFieldReader.of(payload);
+        try {
+            return new TrimTombstoneMetadata(
+                    Long.parseLong(fields.getOrDefault(LATEST, "-1")),
+                    Long.parseLong(fields.getOrDefault(PREVIOUS, "-1")),
+                    Boolean.parseBoolean(fields.get(BY_AGE)));
+        } catch (NumberFormatException _) {
+            return NONE;
+        }
+    }
+
+    /** Adds the fields that have a value to the payload of a tombstone. */
+    public void write(JsonGenerator json) throws IOException {
+        if (latestMillis != UNKNOWN) {
+            json.writeNumberField(LATEST, latestMillis);
+        }
+        if (previousNumber >= 0) {
+            json.writeNumberField(PREVIOUS, previousNumber);
+        }
+        if (isByAge) {
+            json.writeBooleanField(BY_AGE, true);
+        }
+    }
+}

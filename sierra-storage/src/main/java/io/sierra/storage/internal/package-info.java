@@ -1,5 +1,0 @@
-/** Implementation classes of this module. They are not public API and may change in any release. */
-@NullMarked
-package io.sierra.storage.internal;
-
-import org.jspecify.annotations.NullMarked;

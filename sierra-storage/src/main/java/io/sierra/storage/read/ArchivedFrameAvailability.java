@@ -1,0 +1,31 @@
+package io.sierra.storage.read;
+
+import java.io.IOException;
+
+/**
+ * Tells a reader whether a frame is in cold storage, and whether it has been fetched from there. A
+ * bucket's writer thread checks this before it reads, because it must not block on slow storage.
+ */
+public interface ArchivedFrameAvailability {
+    /** The instance for a bucket without cold storage. */
+    ArchivedFrameAvailability NONE =
+            new ArchivedFrameAvailability() {
+                @Override
+                public boolean areIn(int segmentNumber) {
+                    return false;
+                }
+
+                @Override
+                public void requireAtHand(long frameLocation) {}
+            };
+
+    /** Returns true if the segment is in cold storage. */
+    boolean areIn(int segmentNumber);
+
+    /**
+     * Throws unless the frame is local or has been fetched from cold storage. Bucket thread only.
+     *
+     * @throws IOException if the frame has not been fetched yet, or cold storage has failed
+     */
+    void requireAtHand(long frameLocation) throws IOException;
+}

@@ -1,0 +1,12 @@
+package io.sierra.storage.selection;
+
+import java.io.IOException;
+
+/** Thrown if the contents of a {@link SelectionIndexFile} are invalid. */
+final class CorruptSelectionIndexException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    CorruptSelectionIndexException(String problem) {
+        super(problem);
+    }
+}

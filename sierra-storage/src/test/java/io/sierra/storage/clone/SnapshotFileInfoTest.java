@@ -1,0 +1,44 @@
+package io.sierra.storage.clone;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class SnapshotFileInfoTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "../x",
+                "../erased.json",
+                "/erased.json",
+                "erased.json\n",
+                "catalogue/0/../../x.cidx",
+                "segments/0000000000/../../../../meta.json",
+                "segments/0000000000/data.evts.tmp",
+                "healing.json"
+            })
+    void nameOutsideTheLayout_isRejected(String name) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new SnapshotFileInfo(name, 1, 1, false));
+    }
+
+    @Test
+    void negativeLength_isRejected() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new SnapshotFileInfo("erased.json", 1, -1, false));
+    }
+
+    @Test
+    void onlyTheDataFile_isASegment() {
+        assertThat(
+                        new SnapshotFileInfo("segments/0000000007/data.evts", 1, 1, false)
+                                .segmentNumber())
+                .isEqualTo(7);
+        assertThat(new SnapshotFileInfo("segments/0000000007/index.eidx", 1, 1, false).isSegment())
+                .isFalse();
+    }
+}

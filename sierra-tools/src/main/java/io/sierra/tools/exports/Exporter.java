@@ -1,0 +1,101 @@
+package io.sierra.tools.exports;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.tools.ProgressBar;
+import io.sierra.tools.remote.ExportScanSpec;
+import io.sierra.tools.remote.ReconnectingClient;
+import io.sierra.tools.remote.ScanCursor;
+import io.sierra.tools.remote.ScanMerger;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the selected events from a server and writes them as JSON Lines, with the partitions merged
+ * by time.
+ */
+final class Exporter implements ScanMerger.Receiver {
+
+    private final ReconnectingClient link;
+    private final ExportFilter filter;
+    private final EventLineWriter writer;
+    private final @Nullable DeadlineExporter deadlines;
+    private final ProgressBar progress;
+    private long expected;
+
+    /** The number of positions that the scans have passed, which includes skipped events. */
+    private long passed;
+
+    private long written;
+
+    Exporter(
+            ReconnectingClient link,
+            ExportFilter filter,
+            EventLineWriter writer,
+            @Nullable DeadlineExporter deadlines,
+            ProgressBar progress) {
+        this.link = link;
+        this.filter = filter;
+        this.writer = writer;
+        this.deadlines = deadlines;
+        this.progress = progress;
+    }
+
+    /** Writes the events and deadlines of the scans. Returns the number of events. */
+    long export(List<ExportScanSpec> scans, Consumer<String> warn) throws IOException {
+        expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
+        if (scans.getFirst().isOfStream()) {
+            for (ExportScanSpec scan : scans) {
+                var _ = ScanMerger.merge(List.of(scan), link, this);
+            }
+        } else if (!ScanMerger.merge(scans, link, this)) {
+            progress.clear();
+            warn.accept(
+                    "events of the same millisecond may not be in the order of the feed: the exact"
+                            + " order needs the permissions of a backup");
+        }
+        if (deadlines != null) {
+            deadlines.finish(writer);
+        }
+        return written;
+    }
+
+    @Override
+    public List<RespValue.Dictionary> select(ExportScanSpec scan, List<RespValue.Dictionary> page)
+            throws IOException {
+        List<RespValue.Dictionary> selected = new ArrayList<>();
+        for (RespValue.Dictionary event : page) {
+            if ((deadlines == null || deadlines.onRead(event, scan)) && filter.matches(event)) {
+                selected.add(event);
+            }
+        }
+        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(selected, link);
+        if (!obsolete.isEmpty()) {
+            selected.removeIf(obsolete::contains);
+        }
+        return selected;
+    }
+
+    @Override
+    public void onAdvance(long positions) {
+        passed += positions;
+        progress.update(passed, (double) passed / Math.max(passed, expected));
+    }
+
+    @Override
+    public ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
+        EventLineWriter.Event event = EventLineWriter.Event.of(reply);
+        written++;
+        return writer.prepare(event);
+    }
+
+    @Override
+    public void onEnd(ExportScanSpec scan) throws IOException {
+        if (deadlines != null) {
+            deadlines.onEnd(scan, writer);
+        }
+    }
+}

@@ -1,0 +1,13 @@
+package io.sierra.tools.format;
+
+/**
+ * Thrown if a signal such as SIGINT stops an import that is reading from a pipe. {@link
+ * InterruptiblePipeInput} reports the signal to the user.
+ */
+public final class ImportStoppedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    ImportStoppedException() {
+        super("a signal has stopped the import");
+    }
+}

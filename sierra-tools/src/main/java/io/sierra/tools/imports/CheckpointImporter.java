@@ -1,0 +1,264 @@
+package io.sierra.tools.imports;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.groups.GroupStateCodec;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.protocol.id.SystemStreamWriteGuard;
+import io.sierra.server.text.ControlCharacters;
+import io.sierra.storage.read.CheckpointStreamNaming;
+import io.sierra.tools.CommandFailedException;
+import io.sierra.tools.format.BadLineException;
+import io.sierra.tools.format.ChunkedBuffer;
+import io.sierra.tools.format.EventLine;
+import io.sierra.tools.format.ExportedCheckpoint;
+import io.sierra.tools.format.ExportedCheckpoint.ProcessorCheckpoint;
+import io.sierra.tools.remote.ReconnectingClient;
+import io.sierra.tools.remote.StreamRef;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Imports the checkpoints of consumer groups and processors. Their partition sequences refer to the
+ * source store and would mean different events in the target, so the lines are not stored as they
+ * are. After the import, each consumer that was caught up gets a checkpoint after the imported
+ * events.
+ */
+final class CheckpointImporter {
+    /** Where consumers with unprocessed events resume: the value of {@code --unfinished}. */
+    enum ResumePosition {
+        START,
+        END
+    }
+
+    private static final byte[] BY_IMPORT = SystemStreamWriteGuard.BY_IMPORT.getBytes(UTF_8);
+
+    /** Above this number of event categories, new events are not categorized by stream prefix. */
+    private static final int MAX_CATEGORIES = 100_000;
+
+    /** Groups the source store's events by partition, event name and stream id prefix. */
+    private record EventCategory(int partition, String name, String streamPrefix) {}
+
+    /** The end sequence of each event category, or its event count if the file has no sequences. */
+    private final Map<EventCategory, Long> ends = new HashMap<>();
+
+    /** The newest checkpoint line of each consumer's stream. */
+    private final Map<String, ImportBatch.Item> newest = new TreeMap<>();
+
+    /** Reads the next line for a preliminary pass, or null at the end. Ignores all errors. */
+    static @Nullable ChunkedBuffer nextLineOrNull(ImportFileReader file) {
+        while (true) {
+            try {
+                return file.readLine();
+            } catch (BadLineException _) {
+                // Skip the line; the import itself reports it.
+            } catch (IOException _) {
+                return null;
+            }
+        }
+    }
+
+    /** Keeps a checkpoint line and returns true; counts any other line and returns false. */
+    boolean collect(ImportFileReader.Location location, EventLine event) {
+        if (CheckpointStreamNaming.isCheckpoint(event.stream(), event.name())) {
+            if (!GroupStateCodec.isFragment(event.payload())) {
+                newest.put(event.stream(), new ImportBatch.Item(location, event));
+            }
+            return true;
+        }
+        if (event.isErased() && CheckpointStreamNaming.contains(event.stream())) {
+            return true;
+        }
+        if (!event.isErased() && !isSystemRecord(event)) {
+            String streamPrefix =
+                    ends.size() < MAX_CATEGORIES ? leadingLetters(event.stream()) : "";
+            EventCategory category =
+                    new EventCategory(event.partitionId(), event.name(), streamPrefix);
+            boolean hasPosition = event.partitionId() >= 0;
+            ends.merge(
+                    category,
+                    hasPosition ? event.partitionSequence() + 1 : 1,
+                    hasPosition ? Math::max : Long::sum);
+        }
+        return false;
+    }
+
+    private static boolean isSystemRecord(EventLine event) {
+        return SystemStreamKind.ofEvent(
+                        event.stream(), event.name(), event.metadata(), event.isErased())
+                != null;
+    }
+
+    private static String leadingLetters(String stream) {
+        int end = 0;
+        while (end < stream.length() && Character.isLetter(stream.charAt(end))) {
+            end++;
+        }
+        return stream.substring(0, end);
+    }
+
+    /** Describes the events that a consumer had not processed; empty if it was caught up. */
+    private String describeUnprocessed(ExportedCheckpoint state) {
+        Map<Integer, Long> events = new HashMap<>();
+        Set<String> names = new TreeSet<>();
+        ends.forEach((category, end) -> {
+            long unprocessed = end - state.next(category.partition());
+            if (unprocessed > 0 && state.selects(category.name(), category.streamPrefix())) {
+                events.merge(
+                        category.partition(),
+                        unprocessed,
+                        category.partition() < 0 ? Long::sum : Math::max);
+                names.add(category.name());
+            }
+        });
+        long count = events.values().stream().mapToLong(Long::longValue).sum();
+        return count == 0 ? "" : "up to %,d events: %s".formatted(count, String.join(", ", names));
+    }
+
+    /** Throws if a consumer had unprocessed events and has no own checkpoint in the target. */
+    void requireCaughtUp(ReconnectingClient link) throws IOException {
+        List<String> unfinished = new ArrayList<>();
+        for (ImportBatch.Item item : newest.values()) {
+            ExportedCheckpoint state = ExportedCheckpoint.of(item.event());
+            String unprocessed = state == null ? "" : describeUnprocessed(state);
+            if (!unprocessed.isEmpty() && !hasOwnCheckpoint(item.event(), link)) {
+                unfinished.add(
+                        "%n  %s (%s)"
+                                .formatted(
+                                        ControlCharacters.escape(item.event().stream()),
+                                        unprocessed));
+            }
+        }
+        if (!unfinished.isEmpty()) {
+            throw new CommandFailedException(
+                    "these consumers had unprocessed events, and their checkpoints are not valid in"
+                            + " another store:"
+                            + String.join("", unfinished)
+                            + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
+                                    .formatted());
+        }
+    }
+
+    /**
+     * Returns the checkpoint events to append to the target store.
+     *
+     * @param storedEnds by partition, the sequence after the imported events
+     * @param unfinished null to give no checkpoint to consumers with unprocessed events
+     * @param warn receives a message for each consumer whose existing checkpoint is kept
+     */
+    List<ImportBatch.Item> translate(
+            Map<Integer, Long> storedEnds,
+            ImportPositionMapping positions,
+            @Nullable ResumePosition unfinished,
+            ReconnectingClient link,
+            Consumer<String> warn)
+            throws IOException {
+        long[] start = new long[link.partitionCount()];
+        long[] end = start.clone();
+        storedEnds.forEach((partition, next) -> end[partition] = next);
+        List<ImportBatch.Item> translated = new ArrayList<>();
+        for (ImportBatch.Item item : newest.values()) {
+            EventLine line = item.event();
+            ExportedCheckpoint state = ExportedCheckpoint.of(line);
+            if (state == null) {
+                continue;
+            }
+            boolean isFinished = describeUnprocessed(state).isEmpty();
+            if (hasOwnCheckpoint(line, link)) {
+                warn.accept(
+                        ControlCharacters.escape(line.stream())
+                                + " already has checkpoints in this store, which are kept");
+            } else if (isFinished || unfinished != null) {
+                boolean isAtEnd = isFinished || unfinished == ResumePosition.END;
+
+                if (state instanceof ProcessorCheckpoint processor
+                        && processor.start().length > 0) {
+                    Map<Integer, Long> firstEvents = positions.firstFrom(processor.start());
+                    state =
+                            processor.withStart(
+                                    startInTarget(firstEvents, importedStart(line, link), end));
+                }
+                byte[] payload =
+                        state.at(
+                                isAtEnd ? end : start,
+                                id -> isAtEnd ? findPosition(id, link) : null);
+                translated.add(
+                        new ImportBatch.Item(
+                                item.location(), line.withContents(payload, BY_IMPORT)));
+            }
+        }
+        return translated;
+    }
+
+    /**
+     * Places a processor's start before every imported event that followed the start in the source.
+     *
+     * @param firstEvents the first such event of this import, by partition
+     * @param earlierStart covers the events of earlier imports; may be empty
+     */
+    private static long[] startInTarget(
+            Map<Integer, Long> firstEvents, long[] earlierStart, long[] end) {
+        long[] start = earlierStart.length == end.length ? earlierStart.clone() : end.clone();
+        firstEvents.forEach(
+                (partition, first) -> start[partition] = Math.min(start[partition], first));
+        return start;
+    }
+
+    /** Returns the start that an earlier import has given a processor; empty if there is none. */
+    private static long[] importedStart(EventLine line, ReconnectingClient link)
+            throws IOException {
+        RespValue last = link.call(line.streamRef().command("ESVER"));
+        if (last instanceof RespValue.Null) {
+            return new long[0];
+        }
+        for (RespValue.Dictionary event :
+                line.streamRef().firstPage(last.asNumber(), last.asNumber(), link)) {
+            if (Arrays.equals(event.bytes("metadata"), BY_IMPORT)) {
+                return ProcessorCheckpoint.parse(event.bytes("payload")).start();
+            }
+        }
+        return new long[0];
+    }
+
+    /** Returns true if the target has a checkpoint written by the consumer, not by an import. */
+    private static boolean hasOwnCheckpoint(EventLine line, ReconnectingClient link)
+            throws IOException {
+        StreamRef stream = line.streamRef();
+        RespValue last = link.call(stream.command("ESVER"));
+        if (last instanceof RespValue.Null) {
+            return false;
+        }
+        List<RespValue.Dictionary> events =
+                stream.firstPage(last.asNumber(), last.asNumber(), link);
+        if (events.isEmpty()) {
+            return true;
+        }
+        RespValue.Dictionary newest = events.getFirst();
+        // Earlier releases imported checkpoint lines unchanged.
+        boolean isImportedVerbatim =
+                newest.text("event_id").equals(String.valueOf(line.eventId()))
+                        && (newest.number("partition_id") != line.partitionId()
+                                || newest.number("partition_sequence") != line.partitionSequence());
+        return !isImportedVerbatim && !Arrays.equals(newest.bytes("metadata"), BY_IMPORT);
+    }
+
+    /** Returns an event's position in the target as "partition.sequence", or null if absent. */
+    private static @Nullable String findPosition(UUID id, ReconnectingClient link)
+            throws IOException {
+        RespValue found = link.call(List.of("EGET", id));
+        return found instanceof RespValue.Dictionary event
+                ? event.number("partition_id") + "." + event.number("partition_sequence")
+                : null;
+    }
+}

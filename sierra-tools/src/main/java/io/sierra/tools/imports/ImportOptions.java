@@ -1,0 +1,187 @@
+package io.sierra.tools.imports;
+
+import io.sierra.tools.format.DateNormalizer;
+import io.sierra.tools.format.EventLine;
+import io.sierra.tools.format.ImportFormat;
+import io.sierra.tools.format.ImportParsingOptions;
+import io.sierra.tools.format.TimestampUnit;
+import java.time.ZoneId;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * The command-line options of {@code sierradb import} that control how the file is parsed and which
+ * of its lines are stored.
+ */
+public final class ImportOptions {
+    @Option(
+            names = "--skip-bad",
+            description = "Skip lines that are not valid events or that the server rejects.")
+    private boolean skipBad;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            description =
+                    "Format of the file: jsonl, json (one array), csv, or mysql (CSV with backslash"
+                            + " escapes). By default, the format is detected.")
+    private @Nullable ImportFormat format;
+
+    @Option(
+            names = "--map",
+            paramLabel = "FIELD=COLUMN",
+            split = ",",
+            description = "Read fields from columns with other names, and ignore unknown columns.")
+    private Map<String, String> columns = new LinkedHashMap<>();
+
+    @Option(
+            names = "--timezone",
+            paramLabel = "ZONE",
+            description = "Zone of times without an offset, such as UTC or Europe/Berlin.")
+    private @Nullable ZoneId zone;
+
+    @Option(
+            names = "--bytea",
+            paramLabel = "decode|keep",
+            description =
+                    "Whether to decode payloads and metadata in the hexadecimal format of"
+                            + " PostgreSQL. Default: decode, except in JSON Lines without --map.")
+    private ImportParsingOptions.@Nullable Bytea bytea;
+
+    @Option(
+            names = "--ignore-versions",
+            description =
+                    "Append in the order of the file, even if stream_version contradicts that"
+                            + " order or the stored events.")
+    private boolean ignoresVersions;
+
+    @Option(
+            names = "--timestamps",
+            paramLabel = "UNIT",
+            converter = TimestampUnit.Converter.class,
+            description =
+                    "Unit of numeric timestamps: s, ms, us or ns. By default, the unit is ms, and a"
+                            + " number that looks like seconds or a date is rejected.")
+    private @Nullable TimestampUnit timestampUnit;
+
+    @Option(
+            names = "--users",
+            description = "Also import user accounts from lines of the system stream $users.")
+    private boolean withUsers;
+
+    @Option(
+            names = "--erase",
+            description =
+                    "Also apply the file's StreamErased tombstones, which erase events. The streams"
+                            + " must have the same versions as in the source store.")
+    private boolean erases;
+
+    @Option(
+            names = "--source",
+            paramLabel = "WORD",
+            description =
+                    "Source name from which the ids of lines without event_id are derived."
+                        + " Identical lines from two sources become two events, unless they have"
+                        + " versions. Default: the file name.")
+    private @Nullable String source;
+
+    @Option(
+            names = "--unfinished",
+            paramLabel = "START|END",
+            description =
+                    "Where consumer groups and processors resume if they had unprocessed events in"
+                            + " the source store. START delivers all events again. END skips the"
+                            + " unprocessed events. Consumers that were caught up resume after the"
+                            + " imported events.")
+    private CheckpointImporter.@Nullable ResumePosition unfinished;
+
+    @Option(
+            names = "--renumber",
+            description =
+                    "Adjust snapshots whose streams get different versions during the import, as"
+                            + " trimmed streams do. Without this option, such a file is rejected.")
+    private boolean renumbers;
+
+    @Option(
+            names = "--append-older",
+            description =
+                    "Append to a trimmed stream even if the lines are not newer than the stream's"
+                            + " oldest event. Such lines may have been imported before.")
+    private boolean appendsOlder;
+
+    boolean renumbers() {
+        return renumbers;
+    }
+
+    boolean appendsOlder() {
+        return appendsOlder;
+    }
+
+    boolean skipsBad() {
+        return skipBad;
+    }
+
+    /** Returns the format of the file, or null to detect it. */
+    @Nullable ImportFormat format() {
+        return format;
+    }
+
+    boolean hasValidMap() {
+        return ImportParsingOptions.MAPPABLE.containsAll(fieldsByColumn().values())
+                && Set.copyOf(fieldsByColumn().values()).size() == columns.size();
+    }
+
+    private Map<String, String> fieldsByColumn() {
+        Map<String, String> fields =
+                new TreeMap<>(
+                        Comparator.comparing(
+                                (String column) -> column.replace(' ', '_'),
+                                String.CASE_INSENSITIVE_ORDER));
+        columns.forEach((field, column) -> fields.put(column, field.toLowerCase(Locale.ROOT)));
+        return fields;
+    }
+
+    ImportParsingOptions syntaxOf(ImportFormat actual, DateNormalizer dates) {
+        boolean isTable = actual != ImportFormat.JSONL || !columns.isEmpty();
+        return new ImportParsingOptions(
+                timestampUnit,
+                zone,
+                fieldsByColumn(),
+                bytea == null && isTable ? ImportParsingOptions.Bytea.DECODE : bytea,
+                isTable,
+                /* isCsv= */ actual == ImportFormat.CSV || actual == ImportFormat.MYSQL,
+                dates);
+    }
+
+    boolean ignoresVersions() {
+        return ignoresVersions;
+    }
+
+    /** Returns true if the line's version must follow the earlier versions of its stream. */
+    boolean checksVersionOf(EventLine line) {
+        return !ignoresVersions && line.streamVersion() >= 0 && !line.isExported();
+    }
+
+    boolean includesUsers() {
+        return withUsers;
+    }
+
+    boolean erases() {
+        return erases;
+    }
+
+    /** Returns where consumers with unprocessed events resume, or null if unspecified. */
+    CheckpointImporter.@Nullable ResumePosition unfinished() {
+        return unfinished;
+    }
+
+    @Nullable String source() {
+        return source;
+    }
+}

@@ -1,0 +1,583 @@
+package io.sierra.tools.imports;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKeyRule;
+import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.server.text.ControlCharacters;
+import io.sierra.storage.resources.HeapBudgetPlan;
+import io.sierra.tools.CommandFailedException;
+import io.sierra.tools.format.BadLineException;
+import io.sierra.tools.format.ChunkedBuffer;
+import io.sierra.tools.format.EventLine;
+import io.sierra.tools.format.RecordReadResult;
+import io.sierra.tools.remote.ReconnectingClient;
+import io.sierra.tools.remote.RetryBackoff;
+import io.sierra.tools.remote.StreamBounds;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Appends the events of a file to a server, preserving their order within each stream. */
+public final class Importer implements AutoCloseable {
+    /** Enough lines for the server to share syncs between appends. */
+    public static final int BATCH_LINES = 500;
+
+    /**
+     * A file's batches grow up to this size while none needs a retry, which sends most lines again.
+     */
+    private static final int MAX_BATCH_LINES =
+            Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 17, BATCH_LINES, 4_000);
+
+    /** Bounds the memory of a batch with large events. */
+    private static final int BATCH_BYTES = 8 << 20;
+
+    /** Beside a larger batch, the heap may have no room for a long line. */
+    private static final long READ_AHEAD_BYTES =
+            Math.min(2L * BATCH_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / 32);
+
+    private final ReconnectingClient link;
+    private final ImportOptions options;
+    private final ImportProgressReporter log;
+    private final CrossPartitionOrderPreserver order;
+    private final StreamVersionCache knownVersions;
+    private final PartitionKeyRule keyRule;
+    private final ImportInput input;
+    private final ImportFileSummary prescan = new ImportFileSummary();
+    private final ConcurrentAppendGuard guard;
+    private final StreamEventOrderCheck streamOrder = new StreamEventOrderCheck();
+    private final ReimportDetector reimports;
+    private final SnapshotImporter snapshots;
+    private final DeadlineImporter deadlines = new DeadlineImporter();
+    private final ImportLineSelector selector;
+    private final Map<Integer, Long> ends = new HashMap<>();
+    private final ImportPositionMapping positions = new ImportPositionMapping();
+
+    /** Null if the whole input was validated before the import began. */
+    private @Nullable PipedImportScheduler pipe;
+
+    /** Checks the versions of a pipe, which is not validated. */
+    private @Nullable PipedVersionOrderCheck pipeVersions;
+
+    /** The size of the largest payload or metadata that the server is known to accept. */
+    private int acceptedBytes = 1 << 10;
+
+    /** True until the user is warned that a pipe cannot be compared with the stored events. */
+    private boolean needsPipeWarning;
+
+    private int batchLines = BATCH_LINES;
+    private long batchBytes;
+
+    /**
+     * Parses the next lines while the server stores a batch. A pipe could block, so it is not read
+     * ahead.
+     */
+    private Runnable readAhead = () -> {};
+
+    private boolean isRejected;
+    private long renumbered;
+    private long displaced;
+    private long skipped;
+    private long added;
+    private long alreadyStored;
+    private long failed;
+    private long erased;
+
+    /**
+     * The outcome of an import. Lines are {@code skipped} if a later line of their stream is
+     * already stored; {@code erased} counts the events that the file's tombstones erased.
+     */
+    record Summary(long added, long alreadyStored, long skipped, long failed, long erased) {
+        long total() {
+            return added + alreadyStored + skipped + failed;
+        }
+    }
+
+    /** Aborts the import at a rejected line unless {@code --skip-bad} is given. */
+    private static final class ImportAbortedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        ImportAbortedException() {
+            super(null, null, false, false);
+        }
+    }
+
+    /** Creates an importer that reports warnings and bad lines to {@code log}. */
+    Importer(
+            ImportInput input,
+            ReconnectingClient link,
+            ImportOptions options,
+            ImportProgressReporter log)
+            throws IOException {
+        this.link = link;
+        this.options = options;
+        this.log = log;
+        this.keyRule = PartitionKeyMapper.detectKeyRule(link);
+        this.input = input;
+        this.order = new CrossPartitionOrderPreserver(link, log);
+        this.knownVersions = new StreamVersionCache(link, keyRule, ImportFileValidator.TABLE_BYTES);
+        this.guard = new ConcurrentAppendGuard(options, prescan);
+        this.reimports = new ReimportDetector(input.modifiedMillis());
+        this.snapshots = new SnapshotImporter(prescan, reimports, options);
+        this.selector = newSelector(log::warn);
+    }
+
+    private ImportLineSelector newSelector(Consumer<String> warn) {
+        return new ImportLineSelector(link, options, keyRule, prescan, warn);
+    }
+
+    /** Returns true if a batch with these lines and bytes can take another line. */
+    static boolean hasCapacity(List<ImportBatch.Item> items, long bytes) {
+        return items.size() < BATCH_LINES && bytes < BATCH_BYTES;
+    }
+
+    /**
+     * Validates the input before anything is stored. Returns false if it has bad lines, and throws
+     * if the import needs an option from the user. A pipe is read in advance only if the options or
+     * its first event require it.
+     */
+    boolean check() throws IOException {
+        boolean isEmpty = ImportVersionConflictCheck.isEmpty(link);
+        boolean needsAllLines = options.renumbers() || options.erases();
+        if (!input.isRepeatable() && (needsAllLines || input.needsWholeFile())) {
+            log.warn(
+                    "the import waits for the end of the input, because "
+                            + (needsAllLines
+                                    ? "--renumber and --erase need all lines"
+                                    : "the first event lacks a mapped field or has a date like"
+                                            + " 31/01/2024"));
+            input.makeRepeatable();
+        }
+        if (!input.isRepeatable()) {
+            PipedTombstoneCollector tombstones = new PipedTombstoneCollector(keyRule, log);
+            selector.onTombstone(tombstones::add);
+            pipe =
+                    new PipedImportScheduler(
+                            input, link, log, guard, selector, tombstones, new PipeDestination());
+            pipeVersions = new PipedVersionOrderCheck(options, keyRule, reimports, log);
+            if (!isEmpty) {
+                input.recordIfVersioned();
+                needsPipeWarning = !input.isRecording();
+            }
+            return true;
+        }
+        return validate(isEmpty);
+    }
+
+    private final class PipeDestination implements PipedImportScheduler.Destination {
+        @Override
+        public void store(List<ImportBatch.Item> items) throws IOException {
+            sendOrDefer(items);
+        }
+
+        @Override
+        public ImportTombstoneIndex validateCopy() throws IOException {
+            pipeVersions = null;
+            if (!validate(/* isEmpty= */ false)) {
+                throw rejectPipe();
+            }
+            return prescan.tombstones();
+        }
+
+        @Override
+        public void compare(PipedImportBuffer lines) throws IOException {
+            if (!options.ignoresVersions()) {
+                lines.forEachBatch(new MissingEarlierEventCheck(link, log)::compare);
+            }
+            if (log.problems() > 0) {
+                failed += log.problems();
+                log.warn(ImportVersionConflictCheck.REMEDY);
+                throw rejectPipe();
+            }
+            lines.forEachBatch(
+                    new ImportDryRun(link, prescan, reimports, /* canExpire= */ true)::compare);
+            if (!options.appendsOlder()) {
+                reimports.requireNewer(outcomeOfRejection());
+            }
+        }
+    }
+
+    private ImportAbortedException rejectPipe() {
+        log.warn(outcomeOfRejection());
+        isRejected = true;
+        return new ImportAbortedException();
+    }
+
+    private String outcomeOfRejection() {
+        return added == 0 ? "nothing was imported" : "only the first lines were imported";
+    }
+
+    /** Returns true if a pipe failed its validation after the import had begun. */
+    boolean isRejected() {
+        return isRejected;
+    }
+
+    private boolean validate(boolean isEmpty) throws IOException {
+        boolean canExpire = StreamBounds.canExpire(link);
+        boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
+        PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
+        ImportFileValidator validator =
+                new ImportFileValidator(input, options, keyRule, link.partitionCount(), log);
+        validator.validate(
+                isStrict,
+                ImportFileValidator.TABLE_BYTES,
+                (location, event) -> {
+                    prescan.add(location, event, keys);
+                    if (isStrict) {
+                        checkSize(event);
+                    }
+                });
+        if (log.problems() == 0 && !options.ignoresVersions() && !isEmpty) {
+            compareWithStore(validator.streams());
+        }
+        failed += log.problems();
+        if (log.problems() > 0) {
+            return false;
+        }
+        boolean validatesCheckpoints = options.unfinished() == null && prescan.hasCheckpoints();
+        if (!canExpire && !prescan.hasSnapshots() && !validatesCheckpoints) {
+            return true;
+        }
+        ImportLineSelector lines = newSelector(_ -> {});
+        ImportDryRun dryRun = new ImportDryRun(link, prescan, reimports, canExpire);
+        try (ImportFileReader file = input.open()) {
+            lines.forEachBatch(file, log, dryRun::compare);
+        }
+        if (validatesCheckpoints) {
+            lines.checkpoints().requireCaughtUp(link);
+        }
+        if (!options.appendsOlder()) {
+            reimports.requireNewer(outcomeOfRejection());
+        }
+        snapshots.expectMismatches(dryRun.mismatchedSnapshots(), outcomeOfRejection());
+        return true;
+    }
+
+    private void compareWithStore(long streams) throws IOException {
+        if (prescan.hasVersions()) {
+            checkVersions(streams);
+        }
+        if (prescan.hasExportedEvents()) {
+            try (ImportFileReader file = input.open()) {
+                newSelector(_ -> {})
+                        .forEachBatch(file, log, new MissingEarlierEventCheck(link, log)::compare);
+            }
+        }
+        if (log.problems() > 0) {
+            log.warn(ImportVersionConflictCheck.REMEDY);
+        }
+    }
+
+    private void checkVersions(long streams) throws IOException {
+        var evidence = new StoredLineMatcher.Evidence(prescan.versionBase());
+        int slices =
+                (int)
+                                (streams
+                                        * ImportVersionConflictCheck.STREAM_BYTES
+                                        / (2 * ImportFileValidator.TABLE_BYTES))
+                        + 1;
+        for (int slice : IntStream.range(0, slices).toArray()) {
+            ImportVersionConflictCheck check =
+                    new ImportVersionConflictCheck(link, options, guard, log, evidence, prescan);
+            try (ImportFileReader file = input.open()) {
+                newSelector(_ -> {})
+                        .forEachBatch(file, log, items -> check.compare(items, slice, slices));
+                check.report(file);
+            }
+        }
+    }
+
+    /** Asks the server whether it accepts an event that is larger than all events before. */
+    private void checkSize(EventLine event) throws IOException, BadLineException {
+        int bytes = Math.max(event.payload().length, event.metadata().length);
+        if (bytes > acceptedBytes && SystemStreamKind.of(event.stream()) == null) {
+            if (ExistingEventIdProbe.probe(List.of(event), link).getFirst()
+                            instanceof RespValue.Failed error
+                    && error.code().equals("ERR")) {
+                throw new BadLineException(error.message());
+            }
+            acceptedBytes = bytes;
+        }
+    }
+
+    /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
+    void run(ImportFileReader file) throws IOException {
+        if (input.isRepeatable()) {
+            readAhead =
+                    () ->
+                            file.readAhead(
+                                    batchLines,
+                                    batchBytes < READ_AHEAD_BYTES ? READ_AHEAD_BYTES : 0);
+        } else {
+            file.detectPauses();
+        }
+        try {
+            while (sendNextBatch(file)) {
+                log.update(summary().total(), file);
+            }
+            boolean isAtBadLine = failed > 0 && !options.skipsBad();
+            if (pipe != null) {
+                pipe.finish(file, isAtBadLine);
+                sendDeferredSnapshots(); // a pipe is stored up to its first error
+            }
+            if (!isAtBadLine) {
+                file.requireNoReadError();
+                sendDeferredSnapshots();
+                erased = selector.erasureImporter().applyAll(link, log, this::onRejected);
+                importCheckpoints();
+                snapshots.report(log::warn);
+                deadlines.applyAll(link, this::onRejected);
+            }
+        } catch (ImportAbortedException _) {
+            // The summary counts the line as failed.
+        } finally {
+            if (pipe != null) {
+                pipe.report();
+            }
+            selector.report();
+            log.warn(snapshots.notImported(), "snapshots were not imported");
+            deadlines.report(log::warn);
+            streamOrder.report(log);
+            order.report(/* wasValidated= */ pipeVersions == null);
+            if (pipeVersions != null) {
+                file.notes().forEach(log::warn);
+            }
+            log.warn(
+                    renumbered,
+                    "events received lower versions than in the file, because the file lacks"
+                        + " earlier events: versions that applications have recorded are not valid"
+                        + " in this store");
+            log.warn(
+                    displaced,
+                    "events received higher versions than in the file, because their streams have"
+                            + " other events in this store. "
+                            + ImportVersionConflictCheck.CORRECTION_HINT);
+            log.warn(
+                    skipped,
+                    "lines were skipped: a later line of their stream is already stored, so they"
+                            + " were imported before and have expired");
+        }
+    }
+
+    private void sendDeferredSnapshots() throws IOException {
+        List<ImportBatch.Item> released;
+        while ((released = snapshots.release(link)) != null) {
+            send(released);
+        }
+    }
+
+    private void importCheckpoints() throws IOException {
+        CheckpointImporter checkpoints = selector.checkpoints();
+        List<ImportBatch.Item> translated =
+                checkpoints.translate(ends, positions, options.unfinished(), link, log::warn);
+        if (!translated.isEmpty()) {
+            sendAll(new ImportBatch(translated, order, knownVersions, this::onRejected));
+            log.warn(
+                    translated.stream()
+                            .map(item -> item.event().stream())
+                            .collect(
+                                    Collectors.joining(
+                                            ", ", "imported the consumer checkpoints in ", "")));
+        }
+        if (options.unfinished() == null) {
+            checkpoints.requireCaughtUp(link);
+        }
+    }
+
+    Summary summary() {
+        return new Summary(added, alreadyStored, skipped, failed, erased);
+    }
+
+    private boolean sendNextBatch(ImportFileReader file) throws IOException {
+        List<ImportBatch.Item> items = new ArrayList<>();
+        try {
+            return fill(items, file);
+        } finally {
+            if (pipe == null) {
+                sendOrDefer(items);
+            } else {
+                pipe.accept(items, file);
+            }
+        }
+    }
+
+    private void sendOrDefer(List<ImportBatch.Item> items) throws IOException {
+        List<ImportBatch.Item> ready = new ArrayList<>(items.size());
+        for (ImportBatch.Item item : items) {
+            if (pipeVersions != null && !pipeVersions.advances(item)) {
+                send(ready);
+                ready.clear();
+                if (!pipeVersions.isRepeat(item, link)) {
+                    throw rejectVersion(item);
+                }
+            }
+            if (!snapshots.defer(item)) {
+                ready.add(item);
+            }
+        }
+        send(ready);
+    }
+
+    /** Reads the lines of the next batch; returns false if this batch is the last. */
+    private boolean fill(List<ImportBatch.Item> items, ImportFileReader file) throws IOException {
+        batchBytes = 0;
+        boolean continues = true;
+        while (continues && items.size() < batchLines && batchBytes < BATCH_BYTES) {
+            switch (file.next()) {
+                case RecordReadResult.Line line -> continues = addLine(line.text(), items, file);
+                case RecordReadResult.BadLine bad ->
+                        continues = reportBad(file.location(), bad.reason());
+                case RecordReadResult.End _ -> continues = false;
+                case RecordReadResult.Pause _ -> {
+                    return true;
+                }
+            }
+        }
+        return continues;
+    }
+
+    /** Adds a line to a batch; returns false if the line is bad and may not be skipped. */
+    private boolean addLine(ChunkedBuffer line, List<ImportBatch.Item> items, ImportFileReader file)
+            throws IOException {
+        batchBytes += line.lengthBytes();
+        try {
+            ImportBatch.Item item = selector.itemOf(line, file);
+            if (item != null && !deadlines.defer(item)) {
+                if (isErasureTarget(item.event())) {
+                    selector.erasureImporter().onRead(item.event());
+                }
+                items.add(item);
+            }
+            return true;
+        } catch (BadLineException e) {
+            return reportBad(file.location(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private CommandFailedException rejectVersion(ImportBatch.Item item) {
+        failed++;
+        return new CommandFailedException(
+                "%s: version %d does not follow the earlier lines of its stream: %s"
+                        .formatted(
+                                item.location(),
+                                item.event().streamVersion(),
+                                LineConflictDetector.REMEDY));
+    }
+
+    private void send(List<ImportBatch.Item> items) throws IOException {
+        if (needsPipeWarning && guard.followsOtherEvents(items, link)) {
+            needsPipeWarning = false;
+            log.warn(
+                    "the versions in the pipe are not compared with the store, because its first"
+                        + " event has no version or is from a SierraDB export. Lines may be stored"
+                        + " twice or out of order; import a file to prevent that");
+        }
+        for (ImportBatch.Item item : items) {
+            long position = prescan.positionOf(item);
+            if (position >= 0) {
+                mapVersion(item.event(), position);
+            }
+        }
+        List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
+        unknown.removeIf(prescan::isStoredUnderOtherId);
+        alreadyStored += items.size() - unknown.size();
+        IdentityHashMap<EventLine, Long> versions = new IdentityHashMap<>(unknown.size());
+        ImportBatch batch =
+                new ImportBatch(
+                        unknown,
+                        order,
+                        knownVersions,
+                        this::onRejected,
+                        (line, version) -> {
+                            versions.put(line, version);
+                            onStored(line, version);
+                        },
+                        this::recordPosition,
+                        reimports::wasReached);
+        try {
+            sendAll(batch);
+            // Retries settle the lines in another order than that of the file.
+            for (ImportBatch.Item item : unknown) {
+                streamOrder.add(item.event(), versions.getOrDefault(item.event(), -1L));
+            }
+        } finally {
+            added += batch.added();
+            log.warn(
+                    batch.unanswered(),
+                    "more lines may have been stored; repeat the import to complete it");
+            alreadyStored += batch.alreadyStored();
+            skipped += batch.skipped();
+        }
+    }
+
+    private void sendAll(ImportBatch batch) throws IOException {
+        RetryBackoff backoff = link.newBackoff();
+        batchLines = input.isRepeatable() ? Math.min(2 * batchLines, MAX_BATCH_LINES) : BATCH_LINES;
+        while (!batch.isDone()) {
+            if (batch.sendOnce(link, guard::check, readAhead)) {
+                backoff.onProgress();
+            } else {
+                backoff.pause("appends", batch.lastError());
+            }
+            batchLines = batch.isDone() ? batchLines : BATCH_LINES;
+        }
+    }
+
+    private void onStored(EventLine line, long version) {
+        // The versions of other stores may start at 1.
+        renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
+        boolean isCompared =
+                !options.ignoresVersions()
+                        && line.streamVersion() >= 0
+                        && !(line.isExported() && SystemStreamKind.of(line.stream()) != null);
+        displaced += isCompared && version > line.streamVersion() ? 1 : 0;
+        guard.onStored(line, version);
+        mapVersion(line, version);
+    }
+
+    private void recordPosition(EventLine line, int partition, long sequence) {
+        ends.merge(partition, sequence + 1, Math::max);
+        if (!input.isRepeatable() || prescan.hasCheckpoints()) {
+            positions.add(line, partition, sequence);
+        }
+    }
+
+    private void mapVersion(EventLine line, long version) {
+        snapshots.onStored(line, version);
+        if (isErasureTarget(line)) {
+            selector.erasureImporter().onStored(line, version);
+        }
+    }
+
+    /** Returns true if the line's new version is needed to apply an erasure in the file. */
+    private boolean isErasureTarget(EventLine line) {
+        return options.erases() && prescan.tombstones().erasesFrom(line.streamRef());
+    }
+
+    private void onRejected(ImportBatch.Item item, String reason) {
+        if (!reportBad(item.location(), reason)) {
+            throw new ImportAbortedException();
+        }
+    }
+
+    private boolean reportBad(ImportFileReader.Location location, String reason) {
+        failed++;
+        log.warn(location + ": " + ControlCharacters.escape(reason));
+        return options.skipsBad();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (deadlines;
+                positions;
+                PipedImportScheduler _ = pipe) {
+            snapshots.close();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.sierra.tools.remote;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.server.resp.EventReplyFormat.Field;
+import java.util.AbstractMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A map view, by field name, of an event that the server returned as a compact array (option {@code
+ * FIELDS}). Callers can thus treat both reply formats alike.
+ */
+final class EventArrayMapView extends AbstractMap<String, RespValue> {
+    private static final List<String> KEYS =
+            Stream.of(Field.values()).map(field -> field.key().intern()).toList();
+    private static final Map<Object, Integer> INDEXES =
+            IntStream.range(0, KEYS.size()).boxed().collect(Collectors.toMap(KEYS::get, i -> i));
+    private static final RespValue NO_BYTES = new RespValue.Text(new byte[0]);
+
+    /** The option that makes a scan return rows. */
+    static final List<Object> FIELDS =
+            Stream.concat(Stream.<Object>of("FIELDS", KEYS.size()), KEYS.stream()).toList();
+
+    private final List<RespValue> values;
+
+    EventArrayMapView(List<RespValue> values) {
+        this.values = values;
+    }
+
+    @Override
+    public @Nullable RespValue get(Object key) {
+        Integer index = INDEXES.get(key);
+        RespValue value = index == null ? null : values.get(index);
+        if (value instanceof RespValue.Null) {
+            return "erased".equals(key) ? null : NO_BYTES;
+        }
+        return value;
+    }
+
+    @Override
+    public boolean containsKey(Object key) {
+        return get(key) != null;
+    }
+
+    @Override
+    public Set<Map.Entry<String, RespValue>> entrySet() {
+        return KEYS.stream()
+                .filter(this::containsKey)
+                .map(key -> Map.entry(key, Objects.requireNonNull(get(key))))
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,140 @@
+package io.sierra.tools.remote;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.consumer.BoundedScanOption;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server command with which {@code sierradb export} reads one stream or partition from its
+ * beginning, and the extent of that read.
+ *
+ * @param command the scan command and its arguments before the range
+ * @param options the arguments after the range
+ * @param position the event field that the range refers to
+ * @param events the number of events when the export started
+ * @param isBounded true to exclude events that are appended during the export
+ * @param filters the filters that the server applies
+ */
+public record ExportScanSpec(
+        List<Object> command,
+        List<Object> options,
+        String position,
+        long events,
+        boolean isBounded,
+        Filters filters) {
+
+    /**
+     * The filter arguments of a scan command.
+     *
+     * @param always the arguments for the whole scan
+     * @param untilDeadline further arguments for the events before the first deadline record
+     */
+    public record Filters(List<Object> always, List<Object> untilDeadline) {
+        static final Filters NONE = new Filters(List.of(), List.of());
+    }
+
+    public static List<ExportScanSpec> ofStore(ReconnectingClient link) throws IOException {
+        int partitions = link.partitionCount();
+        List<ExportScanSpec> scans = new ArrayList<>();
+        for (String id : IntStream.range(0, partitions).mapToObj(Integer::toString).toList()) {
+            scans.add(ofPartition(link, id));
+        }
+        return scans;
+    }
+
+    /** Creates the scan of a partition, given its id or one of its partition keys. */
+    public static ExportScanSpec ofPartition(ReconnectingClient link, String selector)
+            throws IOException {
+        RespValue last = link.call(List.of("EPSEQ", selector));
+        return new ExportScanSpec(
+                List.of("EPSCAN", selector),
+                List.of(),
+                "partition_sequence",
+                countUpTo(last),
+                /* isBounded= */ false,
+                Filters.NONE);
+    }
+
+    /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
+    public static long idOfPartition(ReconnectingClient link, String selector) throws IOException {
+        // Backward, because the oldest event may follow many expired events.
+        RespValue page = link.call(List.of("EPSCAN", selector, "+", "-", "COUNT", "1"));
+        List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
+        return events.isEmpty() ? -1 : events.getFirst().number("partition_id");
+    }
+
+    /** Creates the scan of a stream, which may be empty. A null key means the default key. */
+    public static ExportScanSpec ofStream(
+            ReconnectingClient link, String stream, @Nullable String partitionKey)
+            throws IOException {
+        List<Object> options =
+                partitionKey == null ? List.of() : List.of("PARTITION_KEY", partitionKey);
+        List<Object> version = new ArrayList<>(List.of("ESVER", stream));
+        version.addAll(options);
+        long events = countUpTo(link.call(version));
+        return new ExportScanSpec(
+                List.of("ESCAN", stream),
+                options,
+                "stream_version",
+                events,
+                /* isBounded= */ false,
+                Filters.NONE);
+    }
+
+    /** Returns this scan, limited to the events that existed when it was created. */
+    public ExportScanSpec bounded() {
+        return new ExportScanSpec(
+                command, options, position, events, /* isBounded= */ true, filters);
+    }
+
+    public ExportScanSpec with(Filters newFilters) {
+        return new ExportScanSpec(command, options, position, events, isBounded, newFilters);
+    }
+
+    public boolean isOfStream() {
+        return command.getFirst().equals("ESCAN");
+    }
+
+    /** Returns the command that reads the event at a position. */
+    public List<Object> eventAt(long at) {
+        return Stream.of(command, List.<Object>of(at, at), options, filters.always)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns the command that asks the leader for the last position. */
+    public List<Object> lastPosition() {
+        return Stream.concat(
+                        Stream.of(isOfStream() ? "ESVER" : "EPSEQ", command.getLast()),
+                        isOfStream() ? options.stream() : Stream.empty())
+                .toList();
+    }
+
+    /** Returns the command that reads up to {@code count} events from a position. */
+    List<Object> page(long first, int count, boolean isBeforeDeadline) {
+        List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
+        List<Object> untilDeadline = isBeforeDeadline ? filters.untilDeadline : List.of();
+        boolean isFiltered = !filters.always.isEmpty() || !untilDeadline.isEmpty();
+        boolean needsBound = !isOfStream() && !isFiltered;
+        return Stream.of(
+                        command,
+                        range,
+                        options,
+                        filters.always,
+                        untilDeadline,
+                        needsBound ? BoundedScanOption.OPTION : List.of(),
+                        List.<Object>of("COUNT", count),
+                        EventArrayMapView.FIELDS)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static long countUpTo(RespValue last) throws IOException {
+        return last instanceof RespValue.Null ? 0 : last.asNumber() + 1;
+    }
+}

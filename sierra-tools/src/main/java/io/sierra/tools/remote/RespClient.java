@@ -1,0 +1,182 @@
+package io.sierra.tools.remote;
+
+import io.sierra.client.resp.MinimumServerVersion;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import io.sierra.server.state.UserAccountStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A blocking, authenticated connection to a server. */
+public final class RespClient implements AutoCloseable {
+    /** Replaces the server's NOAUTH error, which copies Redis and confusingly mentions HELLO. */
+    private static final String NO_PASSWORD =
+            "NOAUTH the server requires a password: set "
+                    + Credentials.VARIABLE
+                    + ", and add --user for a user other than default";
+
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Socket socket;
+    private final RespConnection connection;
+    private final int partitionCount;
+    private final boolean readsLocally;
+
+    /**
+     * The prefetched commands whose replies are still to be read, and the replies that were read.
+     */
+    private final Deque<List<Object>> unread = new ArrayDeque<>();
+
+    private final Map<List<Object>, RespValue> prefetched = new HashMap<>();
+
+    public RespClient(RemoteServer server) throws IOException {
+        this(server, DEFAULT_TIMEOUT);
+    }
+
+    /** Connects and logs in; the timeout applies to connecting and to each reply. */
+    public RespClient(RemoteServer server, Duration timeout) throws IOException {
+        socket = server.connect(Math.toIntExact(timeout.toMillis()));
+        try {
+            connection = new RespConnection(socket, server.secure(socket));
+            RespValue.Dictionary hello = hello(server);
+            partitionCount = Math.toIntExact(hello.number("num_partitions"));
+            readsLocally = String.valueOf(hello.entries().get("reads")).equals("local");
+            Optional<RespValue.Failed> tooOld = MinimumServerVersion.check(connection);
+            if (tooOld.isPresent()) {
+                throw RespValue.unexpected(tooOld.get());
+            }
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    /** Logs in and returns the server's description. */
+    private RespValue.Dictionary hello(RemoteServer server) throws IOException {
+        try {
+            RespValue reply = call(server.credentials().hello());
+            if (reply instanceof RespValue.Failed error
+                    && error.code().equals("NOAUTH")
+                    && !error.message().contains(UserAccountStream.NO_PASSWORD)) {
+                reply = new RespValue.Failed(NO_PASSWORD);
+            }
+            return reply.asDictionary();
+        } catch (EOFException | SocketException e) {
+            String hint =
+                    server.tls() == null
+                            ? "if the port requires TLS, add --tls"
+                            : "if the server requires a client certificate, add --cert";
+            throw new IOException("%s (%s)".formatted(e.getMessage(), hint), e);
+        }
+    }
+
+    public int partitionCount() {
+        return partitionCount;
+    }
+
+    /** Overrides a node's local reads. A user without the permission keeps the node's choice. */
+    void requestCurrentReads() throws IOException {
+        if (readsLocally
+                && call("READWRITE") instanceof RespValue.Failed error
+                && !error.code().equals("NOPERM")) {
+            throw RespValue.unexpected(error);
+        }
+    }
+
+    /** Sends one command, given as strings or byte arrays, and waits for its reply. */
+    public RespValue call(Object... arguments) throws IOException {
+        readPrefetched();
+        RespValue reply = prefetched.remove(List.of(arguments));
+        return reply != null ? reply : connection.call(arguments);
+    }
+
+    /**
+     * Sends a few short commands, whose replies {@link #call} returns once. Replaces earlier ones.
+     */
+    void prefetch(List<List<Object>> commands) throws IOException {
+        readPrefetched();
+        prefetched.clear();
+        unread.addAll(commands);
+        sendAll(commands);
+    }
+
+    private void readPrefetched() throws IOException {
+        while (!unread.isEmpty()) {
+            prefetched.put(unread.remove(), connection.reader().read());
+        }
+    }
+
+    /**
+     * Pipelines commands and returns their replies in order. A separate thread sends the commands,
+     * because client and server could deadlock on full buffers if replies were not read meanwhile.
+     */
+    List<RespValue> callAll(List<List<Object>> commands, Runnable meanwhile) throws IOException {
+        readPrefetched();
+        Thread sender = Thread.ofVirtual().start(() -> sendAll(commands));
+        List<RespValue> replies = new ArrayList<>(commands.size());
+        try {
+            meanwhile.run();
+            while (replies.size() < commands.size()) {
+                replies.add(connection.reader().read());
+            }
+            return replies;
+        } catch (IOException e) {
+            close();
+            throw e;
+        } finally {
+            awaitEndOf(sender);
+        }
+    }
+
+    private void sendAll(List<List<Object>> commands) {
+        try {
+            for (List<Object> command : commands) {
+                connection.write(command);
+            }
+            connection.flush();
+        } catch (IOException _) {
+            close(); // makes the reading thread fail
+        }
+    }
+
+    private static void awaitEndOf(Thread thread) throws IOException {
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    /** Sends a command with its own timeout. The connection is unusable after a failure. */
+    RespValue callWithin(Duration timeout, Object... command) throws IOException {
+        int usualMillis = socket.getSoTimeout();
+        socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
+        RespValue reply = call(command);
+        socket.setSoTimeout(usualMillis);
+        return reply;
+    }
+
+    /** Returns the elements of an array, or throws if the value has another type. */
+    static List<RespValue> elementsOf(RespValue value) throws IOException {
+        if (value instanceof RespValue.Array(List<RespValue> elements)) {
+            return elements;
+        }
+        throw RespValue.unexpected(value);
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

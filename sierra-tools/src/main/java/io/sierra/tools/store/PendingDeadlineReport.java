@@ -1,0 +1,102 @@
+package io.sierra.tools.store;
+
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.deadline.PendingDeadline;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.PartitionLoadingException;
+import io.sierra.storage.read.StreamListNotReadyException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * After a restore, counts the store's pending deadlines (events scheduled to be appended later),
+ * and warns that the server will append the overdue ones.
+ */
+final class PendingDeadlineReport {
+    private static final String ADVICE =
+            """
+              Overdue deadlines fire as soon as a server starts on this directory.
+              For a trial copy, set deadlines.enabled = false (SIERRA_DEADLINES_ENABLED=false).\
+            """;
+
+    /** How long the count may delay a restore. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Leaves compaction to the server, which can return segments to cold storage. */
+    private static final long NO_COMPACTION_MILLIS = TimeUnit.DAYS.toMillis(36_500);
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final long nowMillis = System.currentTimeMillis();
+    private final long startNanos = System.nanoTime();
+    private boolean isPartial;
+    private String lastStream = "";
+    private long pending;
+    private long overdue;
+
+    private PendingDeadlineReport() {}
+
+    /** Prints nothing if no deadline is pending. A failure to count does not fail the restore. */
+    static void print(Path directory, StoreMetadata meta, PrintWriter out) {
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes())
+                        .withEraseDelayMillis(NO_COMPACTION_MILLIS);
+        PendingDeadlineReport report = new PendingDeadlineReport();
+        try (StoreEngine store =
+                StoreEngine.open(FileDevice.open(directory), options, InstantSource.system())) {
+            report.count(store.reader(), store.reader().watermarks(meta.partitioning()));
+        } catch (IOException e) {
+            out.printf("Pending deadlines were not counted: %s%n%s%n", e.getMessage(), ADVICE);
+            return;
+        }
+        if (report.pending > 0) {
+            String bound = report.isPartial ? "at least " : "";
+            out.printf(
+                    "Pending deadlines: %s%,d; overdue: %s%,d.%n%s%n",
+                    bound, report.pending, bound, report.overdue, ADVICE);
+        }
+    }
+
+    /** For a promotion, which must not wait for the catalog. */
+    static void printWithoutCount(PrintWriter out) {
+        out.printf(
+                "The store may have pending deadlines, which a promotion does not count.%n%s%n",
+                ADVICE);
+    }
+
+    private void count(EventReader reader, long[] watermarks) throws IOException {
+        while (true) {
+            try {
+                PendingDeadline.forEach(
+                        reader, watermarks, /* prefix= */ "", lastStream, this::add);
+                return;
+            } catch (StreamListNotReadyException | PartitionLoadingException e) {
+                if (isOutOfTime()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
+
+    private boolean add(PendingDeadline deadline) {
+        lastStream = deadline.streamId().toString();
+        pending++;
+        overdue += deadline.dueMillis() <= nowMillis ? 1 : 0;
+        isPartial = isOutOfTime();
+        return !isPartial;
+    }
+
+    private boolean isOutOfTime() {
+        return System.nanoTime() - startNanos > MAX_WAIT_NANOS;
+    }
+}

@@ -1,0 +1,25 @@
+package io.sierra.tools.store;
+
+import io.sierra.storage.segment.CorruptRange;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+
+/**
+ * Prints the records (frames) of segment files in one of the output formats of {@code sierradb
+ * dump}.
+ */
+interface SegmentFramePrinter {
+
+    /** Prints a frame without its events. */
+    void frame(String file, FrameReader frame) throws IOException;
+
+    /** Prints the frame reader's current event. */
+    void event(String file, FrameReader frame) throws IOException;
+
+    void damage(String file, CorruptRange damage) throws IOException;
+
+    void missing(String file) throws IOException;
+
+    /** Prints the offset at which a segment's log ends, and whether a torn write follows. */
+    void end(String file, long fileOffset, boolean tornTail) throws IOException;
+}
