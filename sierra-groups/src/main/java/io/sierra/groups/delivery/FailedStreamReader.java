@@ -32,6 +32,9 @@ final class FailedStreamReader {
     private boolean hasFound;
     private boolean hasStopped;
 
+    /** True if the stream is known to have no version from the cursor on. */
+    private boolean hasEnded;
+
     /** {@code end} is the position of the partition's reader, which delivers the later events. */
     FailedStreamReader(
             RetryPositionFinder finder,
@@ -65,6 +68,9 @@ final class FailedStreamReader {
                 }
             }
         } finally {
+            if (!hasFound && (isProbe() || !hasEnded)) {
+                reportPossibleGap(stream.sequence(), next);
+            }
             reportProgress();
         }
     }
@@ -73,7 +79,12 @@ final class FailedStreamReader {
         PartitionKey implied = finder.impliedKey();
         if (implied != null) {
             readWith(implied);
-            if (hasFound || finder.lastVersion(implied) >= 0) {
+            if (hasFound) {
+                return;
+            }
+            long lastVersion = finder.lastVersion(implied);
+            if (lastVersion >= 0) {
+                hasEnded = lastVersion < stream.version();
                 return;
             }
         }
@@ -118,10 +129,15 @@ final class FailedStreamReader {
             hasStopped = true;
             return false;
         }
-        hasFound = true;
         if (event.streamVersion() > version) {
             batch.onExpiredEvent();
         }
+        if (!hasFound && (isProbe() || event.streamVersion() > stream.version())) {
+            reportPossibleGap(stream.sequence(), Math.min(sequence, end));
+        } else if (event.streamVersion() > version) {
+            reportPossibleGap(next, Math.min(sequence, end));
+        }
+        hasFound = true;
         version = event.streamVersion();
         if (sequence < end && (sequence < stream.sequence() || !filter.matches(event))) {
             version++;
@@ -161,6 +177,13 @@ final class FailedStreamReader {
     private void pauseAt(long sequence) {
         next = Math.max(next, sequence);
         hasStopped = true;
+    }
+
+    private void reportPossibleGap(long first, long gapEnd) {
+        if (first < gapEnd) {
+            batch.onPossibleGap(
+                    new RetryReader.PossibleGap(finder.partitionId(), stream.id(), first, gapEnd));
+        }
     }
 
     private void reportProgress() {

@@ -20,6 +20,7 @@ final class RetryBatchBuilder {
     private final RetryReader.Sink sink;
     private final List<RetriedEvent> events = new ArrayList<>();
     private final List<StreamRetryProgress> emptyStreams = new ArrayList<>();
+    private final List<RetryReader.PossibleGap> possibleGaps = new ArrayList<>();
     private int skippedEvents;
     private boolean isClosed;
     private boolean hasMore;
@@ -70,12 +71,21 @@ final class RetryBatchBuilder {
         skipsExpired = true;
     }
 
+    void onPossibleGap(RetryReader.PossibleGap gap) {
+        possibleGaps.add(gap);
+    }
+
     void onRemainingWork() {
         hasMore = true;
     }
 
     RetryReader.Batch build() {
         return new RetryReader.Batch(
-                events, emptyStreams, hasMore, isClosed && events.isEmpty(), skipsExpired);
+                events,
+                emptyStreams,
+                hasMore,
+                isClosed && events.isEmpty(),
+                skipsExpired,
+                possibleGaps);
     }
 }

@@ -45,20 +45,26 @@ public final class RetryReader {
      * @param hasMore true if further events are due, or will be once the batch succeeds
      * @param needsRoom true if the first event can only be delivered alone
      * @param skipsExpired true if an undelivered event no longer exists
+     * @param possibleGaps where the batch may pass such events, which only further reads can tell
      */
     public record Batch(
             List<RetriedEvent> events,
             List<StreamRetryProgress> skipped,
             boolean hasMore,
             boolean needsRoom,
-            boolean skipsExpired) {
-        public static final Batch EMPTY = new Batch(List.of(), List.of(), false, false, false);
+            boolean skipsExpired,
+            List<PossibleGap> possibleGaps) {
+        public static final Batch EMPTY =
+                new Batch(List.of(), List.of(), false, false, false, List.of());
 
         /** Returns the number of failed events, without the later events of their streams. */
         public int probes() {
             return (int) events.stream().filter(RetriedEvent::isProbe).count();
         }
     }
+
+    /** A half-open range of sequences in which a stream may have had undelivered events. */
+    public record PossibleGap(int partitionId, String stream, long first, long end) {}
 
     /** Receives the chosen events. */
     public interface Sink {

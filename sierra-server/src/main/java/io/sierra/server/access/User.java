@@ -153,7 +153,7 @@ public record User(
      * Returns prefixes that together cover all readable streams that begin with {@code prefix}. The
      * result is sorted, and no element is a prefix of another.
      */
-    List<byte[]> prefixesWithin(byte[] prefix) {
+    public List<byte[]> prefixesWithin(byte[] prefix) {
         TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
         for (AclNamePattern pattern : streams) {
             byte[] start = pattern.names().literalStart();

@@ -85,6 +85,14 @@ final class ErrorCatalog {
                             An error with an unknown outcome is never wrapped in `EXECABORT`. See [Transactions](../develop/transactions.md).
                             """),
                     new Code(
+                            "EXPIRED",
+                            "`EFEED` with `COMPLETE` would skip expired or lost events.",
+                            NO,
+                            """
+                            The message names the stream or prefix, or the partition of lost events. The poll's `ACK` and `REJECT` still apply.
+                            To accept the gap, poll without `COMPLETE`, or reset the group. See [Complete polls](feed.md#complete-polls).
+                            """),
+                    new Code(
                             "IDCONFLICT",
                             "The event id already belongs to an event with different content.",
                             NO,

@@ -37,6 +37,8 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     final PageLimit limit;
     final MemoryBudget memory;
 
+    final RequiredStreams required;
+
     private @Nullable RespBuffer result;
     private @Nullable String error;
     private @Nullable Long catchingUpSinceNanos;
@@ -52,6 +54,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         this.clock = client.commands().groups().clock();
         this.memory = client.frontEnd().memory();
         this.session = FeedReadCache.of(client);
+        this.required = new RequiredStreams(arguments.prefixes(), client.access().limits());
         this.limit =
                 new PageLimit(arguments.count(), client.frontEnd().options().reads().pageBytes());
     }
@@ -103,8 +106,17 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     }
 
     final FeedMerger newMerger(EventReader reader, EventFilter filter, PageLimit size) {
-        return new FeedMerger(
-                reader, filter, size, session, new FeedEventEncoder(arguments.fields(), version()));
+        FeedMerger merger =
+                new FeedMerger(
+                        reader,
+                        filter,
+                        size,
+                        session,
+                        new FeedEventEncoder(arguments.fields(), version()));
+        if (arguments.isComplete()) {
+            merger.guardWith(new CompletenessGuard(reader, required, session));
+        }
+        return merger;
     }
 
     /** Makes a page the reply. */

@@ -83,6 +83,10 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         }
         if (claim.joined().isCompletedExceptionally()
                 && claim.joined().exceptionNow() instanceof RefusedException refusal) {
+            // No group was created, so there is none to leave.
+            if (arguments.leaves() && CompletenessGuard.hasCaused(refusal)) {
+                return replyToLeave(reader);
+            }
             throw refusal;
         }
         return arguments.leaves() ? leave(claim, reader) : readPage(claim, reader, mayWait);
@@ -116,7 +120,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                     joined.complete(same);
                 } else {
                     PollingMember member =
-                            new PollingMember(arguments, poller, groups, registry, limit);
+                            new PollingMember(arguments, poller, groups, registry, limit, required);
                     member.join();
                     joined.complete(member);
                 }
@@ -147,9 +151,10 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             departure = groups.storeDepartures(key.group());
             var _ = departure.thenRun(current.poller().resume());
         }
-        if (!departure.isDone()) {
-            return Outcome.WAITING;
-        }
+        return departure.isDone() ? replyToLeave(reader) : Outcome.WAITING;
+    }
+
+    private Outcome replyToLeave(EventReader reader) throws IOException {
         FeedToken none = FeedToken.atStart(/* filterHash= */ 0, /* partitionCount= */ 0);
         FeedPage empty =
                 new FeedPage(List.of(), none, /* isCaughtUp= */ false, /* skipsExpired= */ false);
@@ -212,6 +217,13 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             Collections.rotate(events, retries.events().size());
         }
         retries = released.with(retries, page.token().next());
+        if (arguments.isComplete()) {
+            new CompletenessGuard(reader.withoutRetries(), required, session)
+                    .checkRetries(retries.possibleGaps());
+        }
+        if (events.isEmpty()) {
+            merger.failAtGap();
+        }
         boolean areAllReadable = readable.size() == assignment.partitionIds().size();
 
         boolean isSingle = page.events().size() == 1;

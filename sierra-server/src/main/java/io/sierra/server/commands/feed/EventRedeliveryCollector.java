@@ -111,11 +111,14 @@ final class EventRedeliveryCollector implements RetryReader.Sink {
         events.addAll(retries.events());
         List<StreamRetryProgress> skipped = new ArrayList<>(batch.skipped());
         skipped.addAll(retries.skipped());
+        List<RetryReader.PossibleGap> gaps = new ArrayList<>(batch.possibleGaps());
+        gaps.addAll(retries.possibleGaps());
         return new RetryReader.Batch(
                 events,
                 skipped,
                 batch.hasMore() || !allowsNewEvents() || retries.hasMore(),
                 retries.needsRoom(),
-                batch.skipsExpired() || retries.skipsExpired());
+                batch.skipsExpired() || retries.skipsExpired(),
+                gaps);
     }
 }

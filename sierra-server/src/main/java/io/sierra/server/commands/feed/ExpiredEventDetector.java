@@ -12,7 +12,11 @@ import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a consumer of the event feed has missed application events because they expired
@@ -54,9 +58,14 @@ final class ExpiredEventDetector {
         if (!overlapsExpired(first, end)) {
             readTombstones(reader, first);
         }
-        if (overlapsExpired(first, end) || end - 1 > lastBookkeeping) {
-            return true;
-        }
+        return overlapsExpired(first, end)
+                || end - 1 > lastBookkeeping
+                || hasLoss(reader, partitionId, first, end);
+    }
+
+    /** Returns true if an event in a half-open range of sequences was lost to corruption. */
+    static boolean hasLoss(EventReader reader, int partitionId, long first, long end)
+            throws IOException {
         for (long next = first; next < end; ) {
             ExpiredRange range = reader.findLoss(partitionId, next, end);
             if (range.lostSequence() != ExpiredRange.NONE) {
@@ -105,11 +114,18 @@ final class ExpiredEventDetector {
      * Returns true if a start by time would have been earlier, had no application event expired.
      */
     static boolean precede(Start from, long[] positions, EventReader reader) throws IOException {
+        return findBeforeStart(from, positions, reader, each -> !each.isBookkeeping()) != null;
+    }
+
+    /** Returns a selected tombstone without which a start by time would have been earlier. */
+    static @Nullable Tombstone findBeforeStart(
+            Start from, long[] positions, EventReader reader, Predicate<Tombstone> isSelected)
+            throws IOException {
         if (!(from instanceof Start.AtTime(long millis))) {
-            return false;
+            return null;
         }
-        boolean[] isFound = {false};
-        for (int id = 0; id < positions.length && !isFound[0]; id++) {
+        List<Tombstone> found = new ArrayList<>();
+        for (int id = 0; id < positions.length && found.isEmpty(); id++) {
             long position = positions[id];
             if (position == 0) {
                 continue; // no event precedes the start
@@ -119,22 +135,23 @@ final class ExpiredEventDetector {
                     id,
                     position,
                     (tombstone, payload) -> {
-                        if (!tombstone.isBookkeeping() && tombstone.firstSequence() < position) {
+                        if (isSelected.test(tombstone) && tombstone.firstSequence() < position) {
                             long latest = TrimTombstoneMetadata.parse(payload).latestMillis();
-                            isFound[0] =
-                                    latest >= millis || latest == TrimTombstoneMetadata.UNKNOWN;
+                            if (latest >= millis || latest == TrimTombstoneMetadata.UNKNOWN) {
+                                found.add(tombstone);
+                            }
                         }
-                        return !isFound[0];
+                        return found.isEmpty();
                     });
         }
-        return isFound[0];
+        return found.isEmpty() ? null : found.getFirst();
     }
 
     /**
      * Visits the trims from a sequence on, with their payloads. Earlier ones cover only earlier
      * events.
      */
-    private static void visitNewestFirst(
+    static void visitNewestFirst(
             EventReader reader, int partitionId, long first, BiPredicate<Tombstone, byte[]> visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId);

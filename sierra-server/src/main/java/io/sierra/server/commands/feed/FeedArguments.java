@@ -63,6 +63,7 @@ final class FeedArguments {
     private @Nullable Integer maxDeliveries;
     private boolean hasErasures;
     private long filterVersion;
+    private boolean isComplete;
 
     /** The filter version of the poll that returned the token. */
     private long tokenFilterVersion;
@@ -161,6 +162,9 @@ final class FeedArguments {
         } else if (words.takeKeyword("FROM")) {
             ArgumentCursor.requireFirst(from == null, "FROM");
             from = takeStart(words);
+        } else if (words.takeKeyword("COMPLETE")) {
+            ArgumentCursor.requireFirst(!isComplete, "COMPLETE");
+            isComplete = true;
         } else if (words.takeKeyword("COUNT")) {
             ArgumentCursor.requireFirst(count == 0, "count");
             count = words.takePositiveNumber();
@@ -205,8 +209,8 @@ final class FeedArguments {
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
                     "AFTER, NAME, GROUP, ACK, REJECT, HOLD, LEAVE, FROM, STREAMPREFIX, NAMES,"
-                            + " ERASURES, FILTERVERSION, MAXDELIVERIES, COUNT, BLOCK, FIELDS or"
-                            + " FORMAT");
+                            + " ERASURES, FILTERVERSION, MAXDELIVERIES, COMPLETE, COUNT, BLOCK,"
+                            + " FIELDS or FORMAT");
         }
     }
 
@@ -302,6 +306,11 @@ final class FeedArguments {
 
     boolean leaves() {
         return leaves;
+    }
+
+    /** Returns true if the poll must fail instead of passing expired events. */
+    boolean isComplete() {
+        return isComplete;
     }
 
     /** Returns the closest EPSUB, which is how a group sees a member. */

@@ -2,6 +2,7 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanSkipBudget;
@@ -55,6 +56,9 @@ final class FeedMerger {
     private int skippedEvents;
     private long skippedBytes;
 
+    /** Not null if the page ends at a gap that it must not pass. */
+    private @Nullable String gapError;
+
     private final SequenceGapTracker gaps;
     private final ScanSkipBudget skips = new ScanSkipBudget();
 
@@ -71,6 +75,22 @@ final class FeedMerger {
         this.laterLimit = limit;
         this.session = session;
         this.gaps = new SequenceGapTracker(reader, session, filter.query());
+    }
+
+    /** Makes the page end before the first gap that the guard rejects. */
+    void guardWith(CompletenessGuard guard) {
+        gaps.guardWith(guard);
+    }
+
+    /**
+     * After {@link #merge}, fails a poll that has no events to return before a rejected gap.
+     *
+     * @throws RefusedException if the page ends at such a gap
+     */
+    void failAtGap() {
+        if (gapError != null) {
+            throw new RefusedException(gapError);
+        }
     }
 
     /**
@@ -93,7 +113,9 @@ final class FeedMerger {
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
     }
 
-    /** Fills the page; returns false if the last transaction did not fit. */
+    /**
+     * Fills the page; returns false if the last transaction did not fit or follows a rejected gap.
+     */
     private boolean takeTransactions() throws IOException {
         boolean isFull = false;
         while (!isFull && !heads.isEmpty() && !heads.element().isPaused()) {
@@ -102,7 +124,7 @@ final class FeedMerger {
                 if (cursor.peek() != null || cursor.isPaused()) {
                     requeue(cursor);
                 }
-            } else if (takeTransaction(cursor)) {
+            } else if (!endsAtGap(cursor) && takeTransaction(cursor)) {
                 requeue(cursor);
                 isFull =
                         skippedEvents >= MAX_SKIPPED_EVENTS
@@ -116,14 +138,22 @@ final class FeedMerger {
         return true;
     }
 
+    private boolean endsAtGap(PartitionCursor cursor) throws IOException {
+        gapError = cursor.gapError();
+        return gapError != null;
+    }
+
     /** Moves a token past the gaps that were read, so that the next page gets further. */
     private void passGaps(FeedToken token) throws IOException {
         List<Integer> moved = new ArrayList<>();
         for (PartitionCursor cursor : heads) {
-            if (cursor.passGaps()) {
+            if (cursor.gapError() == null && cursor.passGaps()) {
                 token.next()[cursor.partitionId()] = cursor.position();
                 moved.add(cursor.partitionId());
             }
+        }
+        if (moved.isEmpty() && !heads.isEmpty() && heads.element().isPaused()) {
+            gapError = heads.element().gapError();
         }
         FeedEventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
         for (int id : moved) {
@@ -202,7 +232,7 @@ final class FeedMerger {
         boolean followsSkip = false;
         boolean fits = true;
         for (PartitionCursor.Step next = cursor.peek();
-                next != null && next.header().isInTransactionOf(first);
+                next != null && next.header().isInTransactionOf(first) && cursor.gapError() == null;
                 next = cursor.peek()) {
             fits = tryAdd(cursor.partitionId(), next, isFirst ? limit : laterLimit);
             if (!fits) {

@@ -92,6 +92,10 @@ final class FeedPoll extends AbstractFeedPoll {
                     arguments.token() == null
                             && ExpiredEventDetector.precede(
                                     arguments.from(), start.token().next(), reader);
+            if (hasSkippedExpired && arguments.isComplete()) {
+                CompletenessGuard.checkStart(
+                        arguments.from(), start.token().next(), required, reader);
+            }
             token = start.token();
         }
         return readPage(token, reader, mayWait, resume);
@@ -128,6 +132,7 @@ final class FeedPoll extends AbstractFeedPoll {
                         && !isCurrent
                         && barrier.holdsBack(partitionIds, !page.events().isEmpty(), resume);
         if (page.events().isEmpty()) {
+            merger.failAtGap();
             token = page.token();
             hasSkippedExpired = skipsExpired;
             if (mayWait && !isStartOnly) {

@@ -51,6 +51,9 @@ final class FeedReadCache implements ClientCommandState {
     /** By partition id; only partitions in which a page had a gap have an entry. */
     private final Map<Integer, ExpiredEventDetector> detectors = new HashMap<>();
 
+    /** Like {@link #detectors}, for polls with COMPLETE. */
+    private final Map<Integer, RequiredExpiryFinder> expiryFinders = new HashMap<>();
+
     private @Nullable FeedToken lastToken;
 
     // Confined to the event loop.
@@ -89,6 +92,15 @@ final class FeedReadCache implements ClientCommandState {
 
     ExpiredEventDetector detector(int partitionId) {
         return detectors.computeIfAbsent(partitionId, ExpiredEventDetector::new);
+    }
+
+    RequiredExpiryFinder expiryFinder(int partitionId, RequiredStreams required) {
+        RequiredExpiryFinder finder = expiryFinders.get(partitionId);
+        if (finder == null || !finder.isFor(required)) {
+            finder = new RequiredExpiryFinder(partitionId, required);
+            expiryFinders.put(partitionId, finder);
+        }
+        return finder;
     }
 
     void onCaughtUp(int partitionId) {
@@ -137,7 +149,8 @@ final class FeedReadCache implements ClientCommandState {
         releaseTaken();
         FeedToken last = lastToken;
         heldBytes =
-                (long) LOOKAHEAD_BYTES * (lookaheads.size() + detectors.size())
+                (long) LOOKAHEAD_BYTES
+                                * (lookaheads.size() + detectors.size() + expiryFinders.size())
                         + (last == null ? 0 : sizeOfToken(last.partitionCount()));
     }
 

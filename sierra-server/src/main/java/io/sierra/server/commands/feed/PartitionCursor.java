@@ -112,6 +112,15 @@ final class PartitionCursor implements FilteringEventVisitor {
         return partitionId;
     }
 
+    long end() {
+        return end;
+    }
+
+    /** Returns the first sequence that the cursor has not read. */
+    long readEnd() {
+        return unread;
+    }
+
     long bufferedBytes() {
         return bufferedBytes;
     }
@@ -183,13 +192,23 @@ final class PartitionCursor implements FilteringEventVisitor {
         }
     }
 
+    /** Returns the error if the page must not pass the gaps before the next event, or null. */
+    @Nullable String gapError() throws IOException {
+        return pageGaps.errorAt(this, nextGaps());
+    }
+
+    private SequenceGapTracker.@Nullable Range nextGaps() {
+        Step head = buffer.peek();
+        return head == null ? gaps : head.gaps();
+    }
+
     /**
      * Passes the gaps that the cursor has read before its next event, and returns false if there
      * are none. Ends the use of the cursor.
      */
     boolean passGaps() throws IOException {
         Step head = buffer.peek();
-        SequenceGapTracker.Range found = head == null ? gaps : head.gaps();
+        SequenceGapTracker.Range found = nextGaps();
         if (found == null && !isPaused) {
             return false;
         }

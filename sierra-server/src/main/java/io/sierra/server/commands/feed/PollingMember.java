@@ -67,6 +67,10 @@ final class PollingMember extends AbstractGroupMember
     private final FeedConsumerRegistry registry;
     private final Node node;
     private final Start from;
+
+    /** Null if the joining poll may create its group after expired events. */
+    private final @Nullable RequiredStreams required;
+
     private final int initialMaxDeliveries;
     private final FilterOptions filterOptions;
     private final long maxPageEvents;
@@ -112,7 +116,8 @@ final class PollingMember extends AbstractGroupMember
             Poller poller,
             GroupManager groups,
             FeedConsumerRegistry registry,
-            PageLimit limit) {
+            PageLimit limit,
+            RequiredStreams required) {
         super(
                 Objects.requireNonNull(arguments.member()).group(),
                 groups,
@@ -126,6 +131,8 @@ final class PollingMember extends AbstractGroupMember
         this.registry = registry;
         this.node = groups.node();
         this.from = arguments.from();
+        // The LEAVE after a failed first poll must not create the group beyond the gap either.
+        this.required = arguments.isComplete() || arguments.leaves() ? required : null;
         this.initialMaxDeliveries = arguments.maxDeliveries();
         this.filterOptions = arguments.filterOptions();
         this.maxPageEvents = limit.bytes() / FeedEventHeader.FIXED_BYTES;
@@ -324,6 +331,9 @@ final class PollingMember extends AbstractGroupMember
     protected long[] firstPositions() throws GroupException, IOException {
         long[] positions = super.firstPositions();
         startsAfterExpired = ExpiredEventDetector.precede(from, positions, node.reader());
+        if (startsAfterExpired && required != null) {
+            CompletenessGuard.checkStart(from, positions, required, node.reader());
+        }
         return positions;
     }
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the missing sequence numbers that are found while one reply of the event feed ({@code
  * EFEED}) is read, so that the reply can tell the consumer if events expired before it read them.
- * Until one such event is found, index lookups must not skip any gap.
+ * Until one such event is found, or if a {@link CompletenessGuard} checks each gap, index lookups
+ * must not skip any gap.
  */
 final class SequenceGapTracker {
     /** A half-open range of sequences that starts and ends with a gap. */
@@ -31,6 +32,7 @@ final class SequenceGapTracker {
     private final Map<Integer, Range> unchecked = new HashMap<>();
 
     private boolean skipsExpired;
+    private @Nullable CompletenessGuard guard;
 
     SequenceGapTracker(EventReader reader, FeedReadCache session, IndexQuery selected) {
         this.reader = reader;
@@ -39,9 +41,18 @@ final class SequenceGapTracker {
         this.withGaps = withoutGaps.withGaps();
     }
 
+    void guardWith(CompletenessGuard newGuard) {
+        guard = newGuard;
+    }
+
+    /** Returns the error for gaps that the page must not pass, or null. */
+    @Nullable String errorAt(PartitionCursor cursor, @Nullable Range gaps) throws IOException {
+        return gaps == null || guard == null ? null : guard.errorAt(cursor, gaps);
+    }
+
     /** Returns the query for the page's next read. */
     IndexQuery query() {
-        return skipsExpired ? withoutGaps : withGaps;
+        return skipsExpired && guard == null ? withoutGaps : withGaps;
     }
 
     /** Returns true if no read has skipped a gap, so that the reads also suit the next page. */
