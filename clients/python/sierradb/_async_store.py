@@ -1,7 +1,7 @@
 """The store for asyncio."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import Concatenate, ParamSpec, TypeVar, overload
 
 from redis.asyncio import Redis
@@ -13,14 +13,17 @@ from ._blocking import refuse_generator
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
-from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
+from ._feed import ALL_EVENTS, Filter, Page, Start
 from ._fold import Evolve, Fold
+from ._follower import Follower
+from ._initial_state import Initial
 from ._json import Json
 from ._member import Handler, Member, WorkOptions, require_handler
-from ._projection import Projection, ProjectionHandler, ProjectOptions
+from ._page_handlers import ProjectionHandler
+from ._projection import Projection, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
-from ._reset import Reset
+from ._reset import Reset, ResetOptions
 from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import AsyncTransaction, run_async_decision
@@ -59,19 +62,21 @@ class AsyncStore(BaseStore):
         """Appends events atomically, and returns the last version. See `Store.append`."""
         return await _writes.append(self._new_call(), stream, (event, *more), expected)
 
-    async def read(self, stream: str, *, after: int | None = None, last: int | None = None) -> list[Event]:
-        """Returns the remaining events of a stream, oldest first. See `Store.read`."""
-        (events,) = await _reads.read(self._new_call(), [Range.of(stream, after, last)])
+    async def read(
+        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+    ) -> list[Event]:
+        """Returns the events of a stream, oldest first. See `Store.read`."""
+        (events,) = await _reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed)
         return events
 
-    async def read_many(self, *streams: str) -> list[list[Event]]:
+    async def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
-        return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams])
+        return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed)
 
     async def fold(
         self,
         stream: str,
-        initial: T,
+        initial: Initial[T],
         evolve: Evolve[T],
         *,
         snapshots: Snapshots | None = None,
@@ -103,7 +108,7 @@ class AsyncStore(BaseStore):
         /,
         *,
         key: str | None,
-        fingerprint: str | bytes | None = None,
+        fingerprint: str | bytes | None,
         metadata: object = None,
     ) -> Outcome[Json]: ...
 
@@ -139,11 +144,15 @@ class AsyncStore(BaseStore):
         *,
         name: str | None = None,
         start: Start = "start",
+        allow_expired: bool = False,
         stop: asyncio.Event | None = None,
     ) -> AsyncIterator[Page]:
         """Yields the pages after a token until `stop` is set. See `Store.follow`."""
-        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop), start)
-        while page := await follower.poll():
+        follower = Follower(
+            self._pool, filter, self._stop_condition(stop), name=name, start=start, allow_expired=allow_expired
+        )
+        while page := await follower.poll(token):
+            token = page.token
             yield page
 
     async def project(
@@ -151,31 +160,39 @@ class AsyncStore(BaseStore):
         name: str,
         db: Db,
         handler: ProjectionHandler,
-        filter: Filter = ALL_EVENTS,
+        filter: Filter,
         *,
+        tables: Sequence[str],
         on_deletion: ProjectionHandler | None = None,
         allow_expired: bool = False,
         until_caught_up: bool = False,
-        schema: str | None = None,
-        create_table: bool = True,
         stop: asyncio.Event | None = None,
     ) -> None:
         """Applies each event exactly once to a SQL read model, until `stop` is set. See `Store.project`.
 
         psycopg and a sessionmaker must be async. The statements of sqlite3 run on the event loop.
         """
-        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up, schema, create_table)
+        options = ProjectOptions(handler, filter, tables, on_deletion, allow_expired, until_caught_up)
         await Projection(self._pool, name, db, options, self._stop_condition(stop)).run()
 
     async def wait_for(
-        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, schema: str | None = None
+        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, tables: Sequence[str] | None = None
     ) -> None:
         """Waits until a read model shows a decision. See `Store.wait_for`."""
-        await ReadModelWait(self._pool, name, db, outcome, timeout, schema).run()
+        await ReadModelWait(self._pool, name, db, outcome, timeout, tables).run()
 
-    async def reset(self, name: str, db: Db, clear: Callable[[Db], object], *, schema: str | None = None) -> None:
+    async def reset(
+        self,
+        name: str,
+        db: Db,
+        clear: Callable[[Db], object],
+        *,
+        tables: Sequence[str] | None = None,
+        filter: Filter | None = None,
+        allow_expired: bool = False,
+    ) -> None:
         """Empties a read model and rewinds its checkpoint, in one transaction. See `Store.reset`."""
-        await Reset(self._pool, name, db, clear, schema).run(self._timeout)
+        await Reset(self._pool, name, db, ResetOptions(clear, tables, filter, allow_expired), self._timeout).run()
 
     async def work(
         self,
@@ -189,6 +206,7 @@ class AsyncStore(BaseStore):
         timeout: float | None = None,
         concurrency: int = 1,
         grace: float = 10,
+        allow_expired: bool = False,
         stop: asyncio.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, in up to `concurrency` tasks. See `Store.work`.
@@ -196,6 +214,6 @@ class AsyncStore(BaseStore):
         `timeout` cancels a handler. Setting `stop` cancels the running handlers after `grace` seconds, and canceling
         the worker does so immediately. In both cases, the worker releases their events and leaves its group.
         """
-        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace)
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace, allow_expired)
         member = Member(self._pool, group, name, options, self._stop_condition(stop))
         await AsyncWorker(self._pool, member, require_handler(handler)).run()

@@ -72,13 +72,13 @@ class BaseWorker(ABC):
         return None if self._member.is_stopped() else self._schedule.begin()
 
     def _skips(self, event: Event) -> bool:
-        """Acknowledges a snapshot of `fold` without its handler."""
+        """Acknowledges a snapshot without its handler."""
         if is_skipped := is_snapshot(event):
             self._schedule.finish(event)
         return is_skipped
 
     def _span(self, event: Event) -> AbstractContextManager[None]:
-        return self._pool.tracing.handling(self._member.group, event)
+        return self._pool.tracing.event_span(self._member.group, event)
 
     @contextmanager
     def _time_limit(self) -> Iterator[None]:

@@ -1,14 +1,16 @@
-"""The row that holds a read model's token, and the rules for its table, independent of the driver."""
+"""The rows that hold a read model's token and definition, independent of the driver."""
 
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager
+from typing import NamedTuple
 
-from ._call import log
 from ._deadline import Deadline
-from ._dialect import TABLE, Dialect, Location, table_in
+from ._definition import DEFINITION_PREFIX, Definition
+from ._dialect import TABLE, Dialect, TableName, quoted
 from ._errors import DivergedError, ProjectionError
 from ._session import Contention, as_text
-from ._token import position_of
+from ._tables import TableMissingError, Tables
+from ._token import position_of, start_token, version_of
 
 REBUILD = "Call reset, or rebuild the read model under a new name, into new tables beside the old ones"
 
@@ -16,157 +18,127 @@ _INCOMPLETE = "incomplete"  # other clients store this position if a handler has
 _COLUMNS = "(name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)"  # a key of SQLite is nullable by default
 
 
-class TableMissingError(ProjectionError):
-    """The checkpoint table does not exist."""
+class Stored(NamedTuple):
+    """A checkpoint has no definition before its first page, or if an older client has written the token."""
+
+    token: str
+    definition: Definition | None
+
+
+def require_name(name: str) -> str:
+    if not isinstance(name, str) or not name:
+        raise ValueError(f"the name of a read model must be a non-empty string, not {name!r}")
+    if name.startswith(DEFINITION_PREFIX):
+        raise ValueError(f"the name of a read model must not start with {DEFINITION_PREFIX}")
+    return name
+
+
+def require_complete(name: str, token: str) -> None:
+    if position_of(token) == _INCOMPLETE:
+        raise ProjectionError(
+            f"PROJECTION the read model {name!r} is incomplete, because a handler has committed a part of a page. "
+            f"{REBUILD}"
+        )
+
+
+def diverged(name: str) -> DivergedError:
+    return DivergedError(f"DIVERGED the store no longer has events that the read model {name!r} has passed. {REBUILD}")
+
+
+@contextmanager
+def classified_errors(dialect: Dialect) -> Iterator[None]:
+    """Surrounds only the client's statements: the same errors mean something else in a handler."""
+    try:
+        yield
+    except Exception as error:
+        if dialect.is_table_missing(error):
+            raise TableMissingError(f"PROJECTION a table has vanished: {error}") from error
+        if dialect.is_contention(error):
+            raise Contention(error) from error
+        raise
 
 
 class Checkpoint:
-    """Finds the table once, and then names its schema in each statement, so that no search path can hide the table."""
+    """The checkpoint of one read model in one schema. Only `locked` begins a transaction."""
 
-    def __init__(self, name: str, schema: str | None) -> None:
-        if not isinstance(name, str) or not name:
-            raise ValueError(f"the name of a read model must be a non-empty string, not {name!r}")
-        if schema is not None and (not isinstance(schema, str) or not schema or "\0" in schema):
-            raise ValueError(f"schema must be None or the name of a schema, not {schema!r}")
+    def __init__(self, name: str, schema: str) -> None:
         self.name = name
-        self._requested_schema = schema
-        self._schema = schema  # after any translation
-        self._has_translations = False
-        self._location: Location | None = None
+        self.schema = schema
+        self.table = f"{quoted(schema)}.{TABLE}"
+        self.create_table = f"CREATE TABLE IF NOT EXISTS {self.table} {_COLUMNS}"
+        self._definition_row = DEFINITION_PREFIX + name
         self._has_lost_a_race = False
 
-    @property
-    def is_found(self) -> bool:
-        return self._location is not None
+    async def has_table(self, dialect: Dialect) -> bool:
+        (table,) = await dialect.find_tables([TableName(self.schema, TABLE)])
+        return table is not None
 
-    @property
-    def table(self) -> str:
-        return table_in(self._location.schema if self._location else self._schema)
+    async def read(self, dialect: Dialect) -> Stored | None:
+        """Returns None if the row is missing."""
+        first, second = map(dialect.parameter, (1, 2))
+        select = f"SELECT name, token FROM {self.table} WHERE name IN ({first}, {second})"
+        found = await dialect.session.query(select, self.name, self._definition_row)
+        rows = {as_text(name): as_text(token) for name, token in found}
+        if (token := rows.get(self.name)) is None:
+            return None
+        return Stored(token, Definition.parse(rows.get(self._definition_row), version_of(token)))
 
-    async def find(self, dialect: Dialect, deadline: Deadline) -> bool:
-        """Returns whether the table exists, or has existed earlier in this call."""
-        if not self.is_found:
-            with self._classified_errors(dialect):
-                async with dialect.reading(deadline):
-                    await self._locate(dialect)
-        return self.is_found
-
-    async def find_or_create(self, dialect: Dialect, deadline: Deadline, *, may_create: bool) -> None:
-        """Never creates a table that has vanished, because all events would then be applied again."""
-        if self.is_found:
-            return
-        if not await self.find(dialect, deadline):
-            if not may_create:
-                raise TableMissingError(
-                    f"PROJECTION the read model {self.name!r} finds no table {self.table}, and create_table is False. "
-                    "Create the table in a migration. If a migration tool has dropped the table, restore it, or else "
-                    "empty or rebuild the read model's tables, because all events would be applied again"
-                )
-            with self._classified_errors(dialect):
-                async with dialect.transaction(deadline):
-                    await dialect.session.execute(f"CREATE TABLE IF NOT EXISTS {self.table} {_COLUMNS}")
-            if not await self.find(dialect, deadline):
-                raise self._vanished()
-        self._warn_if_shared()
-
-    async def read(self, dialect: Dialect, deadline: Deadline) -> str | None:
-        """Returns the latest committed token, or None if the row or a table that was never found is missing."""
-        with self._classified_errors(dialect):
-            async with dialect.reading(deadline):
-                if not self.is_found:
-                    await self._locate(dialect)
-                return await self._select(dialect) if self.is_found else None
-
-    async def insert(self, dialect: Dialect, deadline: Deadline) -> None:
-        """Creates the row, unless another instance does so first."""
-        insert = f"INSERT INTO {self.table} (name, token) VALUES ({dialect.parameter(1)}, '') ON CONFLICT DO NOTHING"
-        with self._classified_errors(dialect):
-            async with dialect.transaction(deadline):
-                await dialect.session.execute(insert, self.name)
+    async def inspect(self, dialect: Dialect, token: str, tables: Tables) -> tuple[Definition | None, frozenset[str]]:
+        """Returns the definition of a locked token, and the tables that have rows."""
+        select = f"SELECT (SELECT token FROM {self.table} WHERE name = {dialect.parameter(1)}), {tables.probes}"
+        with classified_errors(dialect):
+            ((text, *columns),) = await dialect.session.query(select, self._definition_row)
+        return Definition.parse(text and as_text(text), version_of(token)), tables.filled_in(columns)
 
     @asynccontextmanager
-    async def locked(self, dialect: Dialect, deadline: Deadline) -> AsyncIterator[str | None]:
-        """Returns a transaction in which nobody else can change the token, which is the value.
+    async def locked(
+        self, dialect: Dialect, deadline: Deadline, *, initial_version: int | None = None
+    ) -> AsyncIterator[Stored | None]:
+        """Returns a transaction in which no other can change the checkpoint, which is the value.
 
+        With `initial_version`, the transaction first creates a missing table and row.
         Above READ COMMITTED, busy instances can make each wait for the row fail, so a retry locks the table.
         """
         is_locked = False
         try:
             async with dialect.transaction(deadline, self.table if self._has_lost_a_race else None):
-                token = await self._select(dialect, dialect.row_lock)
+                if initial_version is not None:
+                    await self._create(dialect, initial_version)
+                lock = f"SELECT 1 FROM {self.table} WHERE name = {dialect.parameter(1)} {dialect.row_lock}"
+                stored = await self.read(dialect) if await dialect.session.query(lock, self.name) else None
                 is_locked = True
                 self._has_lost_a_race = False
-                yield token
+                yield stored
         except Exception as error:
             if is_locked:
                 raise
             self._has_lost_a_race |= dialect.is_snapshot_stale(error)
-            with self._classified_errors(dialect):
+            self._has_lost_a_race &= not dialect.is_table_missing(error)
+            with classified_errors(dialect):
                 raise
 
     async def replace(self, dialect: Dialect, old: str, new: str) -> bool:
         """Changes and locks the row in the current transaction. Returns False if the stored token is not `old`."""
         first, second, third = map(dialect.parameter, (1, 2, 3))
         update = f"UPDATE {self.table} SET token = {first} WHERE name = {second} AND token = {third}"
-        with self._classified_errors(dialect):
+        with classified_errors(dialect):
             return await dialect.session.execute(update, new, self.name, old) > 0
 
-    def require_complete(self, token: str) -> None:
-        if position_of(token) == _INCOMPLETE:
-            raise ProjectionError(
-                f"PROJECTION the read model {self.name!r} is incomplete, because a handler has committed a part of a "
-                f"page. {REBUILD}"
-            )
+    async def define(self, dialect: Dialect, definition: Definition) -> None:
+        """Stores the definition of a locked checkpoint."""
+        upsert = f"{self._insert(dialect)} ON CONFLICT (name) DO UPDATE SET token = excluded.token"
+        await dialect.session.execute(upsert, self._definition_row, definition.to_json())
 
-    def diverged(self) -> DivergedError:
-        return DivergedError(
-            f"DIVERGED the store no longer has events that the read model {self.name!r} has passed. {REBUILD}"
-        )
+    async def _create(self, dialect: Dialect, version: int) -> None:
+        if not await self.has_table(dialect):  # IF NOT EXISTS alone would need the permission to create tables
+            await dialect.session.execute(self.create_table)
+        if await self.read(dialect) is not None:
+            return
+        insert = f"{self._insert(dialect)} ON CONFLICT DO NOTHING"
+        if await dialect.session.execute(insert, self.name, start_token(version)):
+            # A definition that has survived its token would make the tables' rows look like those of a reset.
+            forget = f"UPDATE {self.table} SET token = '' WHERE name = {dialect.parameter(1)}"
+            await dialect.session.execute(forget, self._definition_row)
 
-    async def _locate(self, dialect: Dialect) -> None:
-        translations = dialect.session.schema_translations()
-        self._has_translations = bool(translations)
-        self._schema = translations.get(self._requested_schema, self._requested_schema)
-        self._location = await dialect.find_table(self._schema)
-
-    async def _select(self, dialect: Dialect, lock: str = "") -> str | None:
-        select = f"SELECT token FROM {self.table} WHERE name = {dialect.parameter(1)} {lock}"
-        rows = await dialect.session.query(select, self.name)
-        return as_text(rows[0][0]) if rows else None
-
-    @contextmanager
-    def _classified_errors(self, dialect: Dialect) -> Iterator[None]:
-        """Surrounds only the statements of this class: the same errors mean something else in a handler."""
-        try:
-            yield
-        except Exception as error:
-            if self.is_found and dialect.is_table_missing(error):
-                raise self._vanished() from error
-            if dialect.is_contention(error):
-                raise Contention(error) from error
-            raise
-
-    def _vanished(self) -> TableMissingError:
-        return TableMissingError(
-            f"PROJECTION the table {self.table} with the checkpoint of the read model {self.name!r} has vanished, "
-            "probably because a migration tool has dropped it. Declare the table in that tool, and restore the "
-            "checkpoint. If that is impossible, empty or rebuild the read model's tables before a restart, because all "
-            "events would be applied again"
-        )
-
-    def _warn_if_shared(self) -> None:
-        if self._schema is None and self._has_translations:
-            log.warning(
-                "schema_translate_map does not apply to the table %s, so read models of the name %r with other maps "
-                "share one checkpoint: pass schema to choose the table",
-                TABLE,
-                self.name,
-            )
-        elif self._schema is None and self._location and self._location.schema != self._location.current_schema:
-            log.warning(
-                "the read model %r uses the table %s in the schema %r, and not in the current schema %r, so read "
-                "models of that name in other schemas share its checkpoint: pass schema to choose the table",
-                self.name,
-                TABLE,
-                *self._location,
-            )
+    def _insert(self, dialect: Dialect) -> str:
+        return f"INSERT INTO {self.table} (name, token) VALUES ({dialect.parameter(1)}, {dialect.parameter(2)})"

@@ -1,21 +1,24 @@
 """Reads a checkpoint for the calls that wait for a read model."""
 
 import inspect
-from collections.abc import AsyncIterator, Callable, Hashable
+from collections.abc import AsyncIterator, Callable, Hashable, Sequence
 from contextlib import asynccontextmanager
 from contextvars import copy_context
 from dataclasses import dataclass
 from typing import Protocol
 
 from ._call import Call
-from ._checkpoint import Checkpoint, TableMissingError
+from ._checkpoint import Checkpoint, classified_errors
+from ._checkpoint_lookup import find_checkpoint
 from ._database import Database, depends_on_context, is_sqlite
 from ._deadline import Deadline
+from ._dialect import Dialect, TableName
 from ._errors import DivergedError, SierraError
 from ._permits import Permits
 from ._pool import Pool
 from ._session import Db, TemporaryFailure
 from ._signal import Signal
+from ._tables import TableMissingError
 from ._token import position_of, version_of
 
 _LAST_QUERY_SECONDS = 0.5  # lets a responsive database finish, so that the connection is idle afterwards
@@ -24,6 +27,7 @@ _MAX_PATIENCE_SECONDS = 0.2
 _STALLED_SECONDS = 2  # after which new waiters do not queue behind a poll
 _IDLE_SECONDS = 1
 _DIVERGENCE_CHECK_SECONDS = 1
+_NOT_FOUND = "the database has no read model of that name. If it is in another schema, pass qualified tables"
 
 
 class Reading:
@@ -71,17 +75,17 @@ class Polls(Protocol):
 
 
 @asynccontextmanager
-async def polls_of(pool: Pool, name: str, db: Db, schema: str | None) -> AsyncIterator[Polls]:
+async def polls_of(pool: Pool, name: str, db: Db, tables: Sequence[TableName] | None) -> AsyncIterator[Polls]:
     """Waiters share their polls if they pass the same `db`, because another `db` may lead to a lagging replica."""
     if is_sqlite(db) and not pool.is_async:  # the connection can be tied to the caller's thread
-        yield _Reader(pool, name, db, schema, lambda: False)
+        yield _Reader(pool, name, db, tables, lambda: False)
         return
-    key = (name, schema, _identity_of(db, pool))
+    key = (name, tables, _identity_of(db, pool))
     pool.adopt()
     with pool.checkpoint_polls_lock:
         polls = pool.checkpoint_polls.get(key)
         if polls is None or polls.is_stalled():
-            polls = pool.checkpoint_polls[key] = _SharedPolls(pool, key, name, db, schema)
+            polls = pool.checkpoint_polls[key] = _SharedPolls(pool, key, name, db, tables)
         polls.waiters += 1
     try:
         yield polls
@@ -99,10 +103,13 @@ def _identity_of(db: Db, pool: Pool) -> Hashable:
 class _Reader:
     """Polls in the caller's thread or task."""
 
-    def __init__(self, pool: Pool, name: str, db: Db, schema: str | None, is_stopped: Callable[[], bool]) -> None:
+    def __init__(
+        self, pool: Pool, name: str, db: Db, tables: Sequence[TableName] | None, is_stopped: Callable[[], bool]
+    ) -> None:
         self._pool = pool
-        self._schema = schema
-        self._checkpoint = Checkpoint(name, schema)
+        self._name = name
+        self._tables = tables
+        self._checkpoint: Checkpoint | None = None
         self.database = Database.of(db, pool, is_stopped, runs_handlers=False)
 
     async def next(self, pause: float, deadline: Deadline) -> Reading:
@@ -113,13 +120,23 @@ class _Reader:
         patience = max(_MIN_PATIENCE_SECONDS, min(seconds_left, _MAX_PATIENCE_SECONDS))
         try:
             async with self.database.session(Deadline(patience)) as dialect:
-                token = await self._checkpoint.read(dialect, Deadline(patience))
+                return await self._read_on(dialect, Deadline(patience))
         except TemporaryFailure as failure:
             return Reading(None, f"the database is unavailable ({failure})")
-        except TableMissingError:
-            self._checkpoint = Checkpoint(self._checkpoint.name, self._schema)
-            token = None
-        return Reading(token, "the database has no read model of that name" if token is None else "")
+        except TableMissingError as error:
+            self._checkpoint = None
+            return Reading(None, str(error).partition(" ")[2])
+
+    async def _read_on(self, dialect: Dialect, deadline: Deadline) -> Reading:
+        with classified_errors(dialect):
+            async with dialect.reading(deadline):
+                if self._checkpoint and (stored := await self._checkpoint.read(dialect)):
+                    return Reading(stored.token)
+                found = await find_checkpoint(dialect, self._name, self._tables)
+        if found is None or found.stored is None:
+            return Reading(None, _NOT_FOUND)
+        self._checkpoint = found.checkpoint
+        return Reading(found.stored.token)
 
 
 @dataclass(eq=False)
@@ -134,12 +151,12 @@ class _Request:
 class _SharedPolls:
     """Polls in another thread or task, so that neither a silent database nor a canceled waiter delays any waiter."""
 
-    def __init__(self, pool: Pool, key: Hashable, name: str, db: Db, schema: str | None) -> None:
+    def __init__(self, pool: Pool, key: Hashable, name: str, db: Db, tables: Sequence[TableName] | None) -> None:
         self.waiters = 0
         self._pool = pool
         self._key = key
         self._lock = pool.checkpoint_polls_lock
-        self._reader = _Reader(pool, name, db, schema, lambda: not self.waiters)
+        self._reader = _Reader(pool, name, db, tables, lambda: not self.waiters)
         self._requests: list[_Request] = []
         self._changed = pool.new_signal()
         self._ended = pool.new_signal()

@@ -16,8 +16,9 @@ from ._errors import SierraError
 from ._permits import Permits
 from ._pool import Pool
 from ._postgres_dialect import PostgresDialect
-from ._reservation import Reservation
-from ._session import Db, Silence, TemporaryFailure, is_instance
+from ._psycopg_upkeep import PsycopgUpkeep
+from ._reservation import Reservation, Upkeep
+from ._session import Db, Silence, TemporaryFailure, is_instance, is_scoped_session
 
 Alternative: TypeAlias = Callable[[Callable[[], bool]], "Database"]  # takes the condition for a stop
 
@@ -54,7 +55,7 @@ class Database(ABC):
 
             return EngineDatabase(Maker(db, is_async=pool.is_async), pool, is_stopped)
         if hasattr(db, "getconn"):
-            return ConnectionPool(db, pool, is_stopped)
+            return ConnectionPool(db, PsycopgUpkeep(db), pool, is_stopped)
         if _is_function(db):
             return _ConnectionFactory(db, pool, is_stopped)
         raise _unsupported(db)
@@ -191,9 +192,10 @@ class _SecondConnection(_ConnectionFactory):
 class ConnectionPool(Database):
     """Borrows a connection for each transaction."""
 
-    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+    def __init__(self, db: Db, upkeep: Upkeep, pool: Pool, is_stopped: Callable[[], bool]) -> None:
         super().__init__(db, pool, is_stopped)
-        self._reservation = Reservation.of(db)
+        self._upkeep = upkeep
+        self._reservation = Reservation.of(db, upkeep)
         self._is_holder = False
 
     def reserve(self) -> None:
@@ -207,21 +209,21 @@ class ConnectionPool(Database):
 
     async def require_open(self) -> None:
         if getattr(self._db, "closed", False):
-            await self._reservation.give_back(await self._pool.result_of(self._db.getconn()))
+            await self._reservation.give_back(self._pool, await self._pool.result_of(self._db.getconn()))
 
     def alternatives(self, busy: Dialect) -> list[Alternative]:
-        return [partial(ConnectionPool, self._db, self._pool), *super().alternatives(busy)]
+        return [partial(ConnectionPool, self._db, self._upkeep, self._pool), *super().alternatives(busy)]
 
     async def _acquire(self, deadline: Deadline) -> Dialect:
         connection = await self._reservation.borrow(self._pool, deadline)
         try:
             return self._session_on(connection)
         except TypeError:
-            await self._reservation.give_back(connection)
+            await self._reservation.give_back(self._pool, connection)
             raise
 
     async def _release(self, dialect: Dialect) -> None:
-        await self._reservation.give_back(dialect.session.connection)
+        await self._reservation.give_back(self._pool, dialect.session.connection)
 
 
 class _SharedConnection(Database):
@@ -335,7 +337,7 @@ def depends_on_context(db: Db, pool: Pool) -> bool:
 
 def _is_sessionmaker(db: Db) -> bool:
     is_async = is_instance(db, "sqlalchemy.ext.asyncio", "async_sessionmaker")
-    return is_async or is_instance(db, "sqlalchemy.orm", "sessionmaker")
+    return is_async or is_instance(db, "sqlalchemy.orm", "sessionmaker") or is_scoped_session(db)
 
 
 def _is_function(db: Db) -> bool:
@@ -374,6 +376,6 @@ def causes(error: BaseException | None) -> Iterator[BaseException]:
 def _unsupported(db: object) -> TypeError:
     return TypeError(
         f"cannot use {type(db).__module__}.{type(db).__name__} as db: pass a connection of sqlite3 or psycopg, a pool "
-        "of psycopg, a function that opens such a connection, or a sessionmaker of SQLAlchemy. psycopg and the "
-        "sessionmaker must be async for AsyncStore, and not for Store"
+        "of psycopg, a function that opens such a connection, or a sessionmaker or scoped session of SQLAlchemy. "
+        "psycopg and the sessions must be async for AsyncStore, and not for Store"
     )

@@ -46,6 +46,8 @@ class Execution:
     def __init__(self, call: Call, key: str | None, fingerprint: str | bytes | None, metadata: object) -> None:
         if key is None and fingerprint is not None:
             raise ValueError("a fingerprint needs a key")
+        if key is not None and fingerprint is None:
+            raise TypeError("a key needs a fingerprint: pass the request's path and body as fingerprint")
         self._call = call
         self._key = key
         self._digest = _digest(fingerprint)
@@ -120,7 +122,7 @@ class Execution:
             raise SierraError(f"ERASED the request {self._key} was completed, but its result is erased")
         if receipt.name != RECEIPT:
             raise SierraError(f"INVALIDARG {self._key} has other events: give each request a stream of its own")
-        if receipt.data["fingerprint"] != self._digest:
+        if receipt.data["fingerprint"] not in (self._digest, None):  # older clients have allowed keys without one
             raise KeyReusedError(f"KEYREUSED {self._key} belongs to a request with another fingerprint: use a new key")
         return Outcome(
             receipt.data.get("result"),

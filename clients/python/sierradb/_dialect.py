@@ -1,6 +1,7 @@
 """The SQL in which the databases differ, whichever driver runs that SQL."""
 
 from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import ClassVar, NamedTuple
 
@@ -10,11 +11,30 @@ from ._session import Session
 TABLE = "sierradb_read_models"
 
 
-class Location(NamedTuple):
-    """The schema of the checkpoint table, and the schema in which the connection creates tables."""
+class TableName(NamedTuple):
+    """Without a schema, the database resolves the name."""
+
+    schema: str | None
+    name: str
+
+    @property
+    def sql(self) -> str:
+        return quoted(self.name) if self.schema is None else f"{quoted(self.schema)}.{quoted(self.name)}"
+
+
+class Table(NamedTuple):
+    """An existing table, with its names as the database stores them."""
 
     schema: str
-    current_schema: str | None
+    name: str
+    has_row_security: bool = False
+
+
+class CheckpointSchema(NamedTuple):
+    """A schema with a checkpoint table, and whether the connection creates its tables in that schema."""
+
+    name: str
+    is_current: bool
 
 
 class Dialect(ABC):
@@ -39,12 +59,19 @@ class Dialect(ABC):
         """Returns a transaction that waits for locks until the deadline, and sees all commits to `locked_table`."""
 
     @abstractmethod
-    def running_handlers(self) -> AbstractAsyncContextManager[None]:
-        """Surrounds the application's code, which cannot commit. No other statement of the transaction may follow."""
+    def running_handlers(self, then: Callable[[], Awaitable[None]]) -> AbstractAsyncContextManager[None]:
+        """Surrounds the application's code, which cannot commit. `then` runs the transaction's last statements."""
 
     @abstractmethod
-    async def find_table(self, schema: str | None) -> Location | None:
-        """Without a schema, looks where the database looks for an unqualified name."""
+    async def find_tables(self, names: Sequence[TableName]) -> list[Table | None]: ...
+
+    @abstractmethod
+    async def checkpoint_schemas(self) -> list[CheckpointSchema]:
+        """Looks where the database looks for an unqualified name, and in the same order."""
+
+    @abstractmethod
+    async def all_checkpoint_schemas(self) -> list[str]:
+        """Returns each schema whose checkpoint table the user can read."""
 
     @abstractmethod
     def is_table_missing(self, error: BaseException) -> bool: ...
@@ -57,6 +84,10 @@ class Dialect(ABC):
         """Returns whether another transaction has made a statement on the checkpoint table fail."""
         return False
 
+    def is_policy_failure(self, error: BaseException) -> bool:
+        """Returns whether a policy of row-level security may have raised the error, for lack of a setting."""
+        return False
+
     def is_snapshot_stale(self, error: BaseException) -> bool:
         """Returns whether the transaction has failed because a row is newer than its snapshot."""
         return False
@@ -67,10 +98,6 @@ class Dialect(ABC):
     async def idle_seconds(self, backend: int) -> float | None:
         """Returns for how long the server process of another session has had no statement, or None if it has ended."""
         return 0
-
-
-def table_in(schema: str | None) -> str:
-    return TABLE if schema is None else f"{quoted(schema)}.{TABLE}"
 
 
 def quoted(identifier: str) -> str:

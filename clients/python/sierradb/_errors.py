@@ -31,7 +31,7 @@ class DivergedError(SierraError):
 
 
 class TrimmedError(SierraError):
-    """A decision or a fold has read a range of a stream that lacks some of its events."""
+    """The requested range of a stream lacks some of its events."""
 
 
 class DiskFullError(SierraError):
@@ -43,7 +43,7 @@ class KeyReusedError(SierraError):
 
 
 class ProjectionError(SierraError):
-    """A page was rolled back because of `__cause__`. `event` is None if the commit has failed, and not a handler."""
+    """A read model cannot continue, and its transaction was rolled back. `event` is set if a handler has failed."""
 
     def __init__(self, message: str, event: Event | None = None) -> None:
         super().__init__(message)
@@ -54,8 +54,12 @@ class SupersededError(SierraError):
     """The read model's checkpoint has a higher filter version than this instance."""
 
 
+class MissedEventsError(SierraError):
+    """A read model has already passed events that its new filter adds."""
+
+
 class ExpiredError(SierraError):
-    """Events that a read model may need have expired."""
+    """Events that a consumer may need have expired, or events that a read model needs are erased."""
 
 
 class ReadModelTimeoutError(SierraError):

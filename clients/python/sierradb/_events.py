@@ -12,6 +12,7 @@ T = TypeVar("T")
 
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 ERASED = "$erased"  # the name of an erased event
+EVENT_VERSION = "event_version"  # a key of the metadata
 ROW_FIELDS = (
     b"event_id",
     b"timestamp",
@@ -30,12 +31,14 @@ class NewEvent:
     """An event to store. `data` and `metadata` are stored as JSON, unless they are bytes or None.
 
     Dataclasses and pydantic models become objects. A `datetime`, `Decimal` or `UUID` becomes a string.
+    `event_version` is the version of the payload's schema, which is added to the metadata if it is above 1.
     """
 
     name: str
     data: Json = None
     metadata: Json = None
     id: UUID | None = None
+    event_version: int = 1
 
 
 class _lazy(Generic[T]):
@@ -91,6 +94,14 @@ class Event(_RowBacked):
         return parse(self.metadata)
 
     @property
+    def event_version(self) -> int:
+        """The version of the payload's schema, which is 1 unless the metadata states another."""
+        stated = fields_of(self).get(EVENT_VERSION, 1)
+        if not str(stated).isdecimal():
+            raise ValueError(f"version {self.version} of {self.stream!r} has the invalid event_version {stated!r}")
+        return int(stated)
+
+    @property
     def __dict__(self) -> dict[str, object]:  # type: ignore[override]
         """Includes the lazy fields, for `vars` and for serializers."""
         attributes = _attributes(self)
@@ -124,6 +135,15 @@ def decode(stream: str, row: Row) -> Event:
         },
     )
     return event
+
+
+def fields_of(event: Event) -> dict[str, Json]:
+    """Returns a stored event's metadata if that is a JSON object, and otherwise no fields."""
+    try:
+        metadata = parse(event.metadata)
+    except (ValueError, RecursionError):
+        return {}
+    return metadata if isinstance(metadata, dict) else {}
 
 
 def reparse(events: Iterable[Event]) -> None:

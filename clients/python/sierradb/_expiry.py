@@ -1,24 +1,28 @@
-"""Decides whether expired events concern a read model."""
+"""Decides whether expired events concern a consumer."""
 
 from collections.abc import Sequence
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
 from ._call import Call
 from ._errors import ExpiredError, SierraError
-from ._event_kinds import TOMBSTONES, is_application_stream
-from ._events import ROW_FIELDS, Event, decode
+from ._event_kinds import TOMBSTONES
+from ._events import EPOCH, ROW_FIELDS, Event, decode
 from ._feed import Page
 from ._protocol import Argument, Command, Reply, as_map
 from ._token import next_sequences
 
+EXCLUDE_OR_ALLOW = "exclude these streams with the filter's prefixes, or pass allow_expired=True"
+
+_NEVER_MISSED = ("$", "request:")  # the prefixes of system streams and receipts
 _TOMBSTONE_KEY = UUID("65726173-6564-8000-8000-000000000000").int
 _PARTITION_SHIFT = 46
 _TOMBSTONES_PER_PAGE = 1000
 
 
 class _Checked(NamedTuple):
-    """No tombstone before the sequence `unread` matters to a read model that has reached `position`."""
+    """No tombstone before the sequence `unread` matters to a consumer that has reached `position`."""
 
     position: int = 0
     unread: int = 0
@@ -26,23 +30,27 @@ class _Checked(NamedTuple):
 
 
 class ExpiryDetector:
-    """Compares a read model's position with the tombstones, which have no event names, so only prefixes count.
+    """Compares a consumer's position with the tombstones, which have no event names, so only prefixes count.
 
-    A read model that has not passed an expired event will miss that event. The detector reports this as soon as it
+    A consumer that has not passed an expired event will miss that event. The detector reports this as soon as it
     reads the tombstone, and therefore remembers no tombstones.
     """
 
-    def __init__(self, name: str, prefixes: Sequence[str]) -> None:
-        self._name = name
+    def __init__(self, consumer: str, prefixes: Sequence[str]) -> None:
+        """`consumer` is the subject of the messages."""
+        self._consumer = consumer
         self._prefixes = tuple(prefixes) or ("",)
         self._checked: dict[int, _Checked] = {}
 
     def forget(self) -> None:
-        """Lets the read model pass the same events again."""
+        """Lets the consumer pass the same events again."""
         self._checked.clear()
 
-    async def check(self, call: Call, token: str, page: Page) -> None:
-        """Raises ExpiredError if a selected stream has expired events after the token, in the page's partitions."""
+    async def check(self, call: Call, token: str, page: Page, since: datetime | None = None) -> None:
+        """Raises ExpiredError if a selected stream has expired events after the token, in the page's partitions.
+
+        A consumer that starts at the time `since` needs no earlier events.
+        """
         starts = next_sequences(token)
         spans = {
             partition: span
@@ -54,21 +62,23 @@ class ExpiryDetector:
         replies = await self._send(call, [_scan(partition, "+", 1) for partition in spans])  # usually none is new
         for (partition, span), reply in zip(spans.items(), replies, strict=True):
             if newest := _decode(reply):
-                await self._check_partition(call, newest[0], span, _sequences_in(page, partition))
+                await self._check_partition(call, newest[0], span, _sequences_in(page, partition), since)
         if all(self._checked.get(partition, _Checked()).last_expired < span.start for partition, span in spans.items()):
             raise self._unexplained()
 
-    async def _check_partition(self, call: Call, newest: Event, span: range, received: set[int]) -> None:
+    async def _check_partition(
+        self, call: Call, newest: Event, span: range, received: set[int], since: datetime | None
+    ) -> None:
         checked = self._checked.get(newest.partition, _Checked())
         unread = max(span.start, checked.unread if checked.position <= span.start else 0)
         last_expired = checked.last_expired
         tombstones = [newest]
         while tombstones:
             for tombstone in tombstones:
-                if streams := self._missed_streams(tombstone, span.start, received):
+                streams = self._missed_streams(tombstone, span.start, received)
+                if streams and (since is None or _latest_time(tombstone) >= since):
                     raise ExpiredError(
-                        f"EXPIRED the read model {self._name!r} may need expired events of {streams}: "
-                        "exclude these streams with the filter's prefixes, or pass allow_expired=True"
+                        f"EXPIRED {self._consumer} may need expired events of {streams}: {EXCLUDE_OR_ALLOW}"
                     )
             last_expired = max(last_expired, *map(_last_expired, tombstones))
             oldest = tombstones[-1]
@@ -82,7 +92,9 @@ class ExpiryDetector:
         fields = tombstone.data
         if tombstone.name == "StreamTrimmed" and fields["first_version"] <= fields["last_version"]:
             streams = fields["stream"]
-            is_selected = streams.startswith(self._prefixes) and is_application_stream(streams)
+            is_selected = (
+                streams.startswith(self._prefixes) and not streams.startswith(_NEVER_MISSED) and streams[-1] != "~"
+            )
             first = fields["last_sequence"]  # other streams have events in between
         elif tombstone.name == "PrefixExpired":
             streams = fields["prefix"] + "*"
@@ -103,7 +115,7 @@ class ExpiryDetector:
 
     def _unexplained(self) -> ExpiredError:
         return ExpiredError(
-            f"EXPIRED the read model {self._name!r} would skip expired or lost events, and no tombstone names their "
+            f"EXPIRED {self._consumer} would skip expired or lost events, and no tombstone names their "
             f"streams: let the user read the stream {TOMBSTONES}, or pass allow_expired=True"
         )
 
@@ -114,9 +126,15 @@ def _last_expired(tombstone: Event) -> int:
     return int(max(tombstone.data["last_sequence"], tombstone.data.get("snapshots_end", 0) - 1))
 
 
+def _latest_time(tombstone: Event) -> datetime:
+    """Returns a time after which none of the tombstone's events was stored."""
+    millis = tombstone.data.get("latest_time")
+    return tombstone.time if millis is None else EPOCH + timedelta(milliseconds=millis)
+
+
 def _overlaps(selected: str, expired: str, exceptions: Sequence[str]) -> bool:
-    """Returns whether a retention policy may cover a selected stream. No policy covers streams that begin with $."""
-    if selected.startswith("$") or expired.startswith("$"):
+    """Returns whether a retention policy may cover a selected stream of the application."""
+    if selected.startswith(_NEVER_MISSED) or expired.startswith(_NEVER_MISSED):
         return False
     if any(pattern.endswith("*") and selected.startswith(pattern[:-1]) for pattern in exceptions):
         return False

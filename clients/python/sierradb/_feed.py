@@ -1,23 +1,22 @@
-"""Polls of the feed."""
+"""The filters and pages of the feed."""
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from numbers import Real
 from typing import Literal, TypeAlias
 
-from ._call import BLOCK_MILLIS, Call
-from ._deadline import Deadline
-from ._errors import RetryTimeoutError
 from ._events import EPOCH, ROW_FIELDS, Event, decode
-from ._pool import Pool
 from ._protocol import Argument, Command, Reply, as_map, to_millis
 
 Start: TypeAlias = Literal["start", "latest"] | datetime
 
 MAX_DELAY = timedelta(days=1)
 PAGE_FIELDS = ("FIELDS", 1 + len(ROW_FIELDS), "stream_id", *ROW_FIELDS)
+PAGE_FIELDS_WITH_ERASED = ("FIELDS", 2 + len(ROW_FIELDS), "stream_id", *ROW_FIELDS, "erased")
+
+_ROW_END = 1 + len(ROW_FIELDS)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -30,8 +29,9 @@ class Filter:
     version: int = 0
 
     def __post_init__(self) -> None:
-        if isinstance(self.prefixes, Iterator):  # only the first poll would see the prefixes
-            object.__setattr__(self, "prefixes", tuple(self.prefixes))
+        for field in ("prefixes", "names"):
+            if isinstance(values := getattr(self, field), Iterator):  # only the first poll would see the values
+                object.__setattr__(self, field, tuple(values))
 
 
 ALL_EVENTS = Filter()
@@ -95,43 +95,5 @@ def start_arguments(start: Start) -> Command:
 
 def decode_page(reply: Reply) -> Page:
     page = as_map(reply)
-    events = [decode(row[0].decode(), row[1:]) for row in page[b"events"]]
+    events = [decode(row[0].decode(), row[1:_ROW_END]) for row in page[b"events"]]
     return Page(events, page[b"token"].decode(), bool(page[b"caught_up"]), bool(page[b"expired"]))
-
-
-class Follower:
-    """A consumer that keeps its own position."""
-
-    def __init__(
-        self,
-        pool: Pool,
-        token: str,
-        filter: Filter,
-        name: str | None,
-        is_stopped: Callable[[], bool],
-        start: Start = "start",
-    ) -> None:
-        self._pool = pool
-        self.token = token or ""
-        self._until_stopped = Deadline(math.inf, is_stopped)
-        self._options = [*start_arguments(start), *filter_arguments(filter)]
-        if name is not None:
-            self._options += ["NAME", name]
-
-    async def poll(self) -> Page | None:
-        """Returns the next page, or None after a stop."""
-        try:
-            return await self._fetch(self._until_stopped, "BLOCK", BLOCK_MILLIS)
-        except RetryTimeoutError:
-            return None
-
-    async def poll_without_blocking(self, deadline: Deadline) -> Page:
-        """Returns the next page even if that page is empty, or raises RetryTimeoutError."""
-        return await self._fetch(deadline)
-
-    async def _fetch(self, deadline: Deadline, *options: Argument) -> Page:
-        call = Call(self._pool, deadline, is_consumer=True)
-        (reply,) = await call.send([("EFEED", "AFTER", self.token, *self._options, *options, *PAGE_FIELDS)])
-        page = decode_page(reply)
-        self.token = page.token
-        return page

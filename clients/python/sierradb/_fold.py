@@ -8,9 +8,11 @@ from typing import Generic, TypeAlias, TypeVar
 from ._call import Call
 from ._errors import TrimmedError
 from ._events import ERASED, Event
+from ._initial_state import Initial, new_state
 from ._protocol import EMPTY
 from ._reads import History, HistoryPage, Range, load
-from ._snapshots import SnapshotCache, Snapshots
+from ._snapshots import SnapshotCache, Snapshots, warn_of_unsupported_state
+from ._state_json import StateFormat, UnsupportedState
 
 T = TypeVar("T")
 Evolve: TypeAlias = Callable[[T, Event], T]
@@ -26,20 +28,21 @@ class Fold(Generic[T]):
     """One call of `fold`. With or without snapshots, the result is that of a full replay."""
 
     def __init__(
-        self, stream: str, initial: T, evolve: Evolve[T], snapshots: Snapshots | None, allow_trimmed: bool
+        self, stream: str, initial: Initial[T], evolve: Evolve[T], snapshots: Snapshots | None, allow_trimmed: bool
     ) -> None:
         if not callable(evolve):
             raise TypeError(f"evolve must be a function of a state and an event, not {type(evolve).__name__}")
         if inspect.iscoroutinefunction(evolve):
             raise TypeError(_ASYNC_EVOLVE)
         if snapshots is not None and not isinstance(snapshots, Snapshots):
-            raise TypeError(f"snapshots must be like Snapshots(every=1000, version=1), not {snapshots!r}")
+            raise TypeError(f"snapshots must be like Snapshots(name='wallet', version=1), not {snapshots!r}")
         self.stream = stream
         self.newest: Event | None = None  # the last event that the state reflects
-        self._state = initial
-        self._allows_none = initial is None
+        self._state = new_state(initial)
+        self._allows_none = self._state is None
         self._evolve = evolve
         self._snapshots = snapshots
+        self._format = StateFormat(self._state, evolve) if snapshots else None
         self._allow_trimmed = allow_trimmed
         self._applied = 0
         self._is_complete = True
@@ -48,13 +51,13 @@ class Fold(Generic[T]):
         """Folds up to `version`, or else the current version. `pin` gets the first page before `evolve` runs."""
         cache = page = None
         requested = version
-        if self._snapshots:
+        if self._snapshots and self._format:
             # Learning the version before any other event is read ensures that a later erasure includes the last event.
             head = History(Range(self.stream, last=1), version=version)
             await load(call, [head])
             version = head.version
             if head.is_untrimmed and head.length >= self._snapshots.every:
-                cache = SnapshotCache(call, head, self._snapshots)
+                cache = SnapshotCache(call, head, self._snapshots, self._format)
                 page = await self._resume(call, cache, version)
         page = page or await self._load(call, EMPTY, version)
         if not page.is_complete and version != requested:  # a trim may have removed all events up to that version
@@ -67,13 +70,26 @@ class Fold(Generic[T]):
             page = await self._page_after(call, page)
             self._apply(page)
 
+        is_from_snapshot = self.newest is not None and not self._applied
+        if self._format is None or is_from_snapshot:
+            return self._state
+        return await self._read_back(call, self._format, cache)
+
+    async def _read_back(self, call: Call, state_format: StateFormat, cache: SnapshotCache | None) -> T:
+        """Returns the state as a snapshot would restore it, and stores that snapshot if one is due."""
+        state: T
+        try:
+            content, state = state_format.round_trip(self._state)
+        except UnsupportedState as error:
+            warn_of_unsupported_state(call, self.stream, error)
+            return self._state
         if cache and self.newest and self._is_complete and self._applied >= cache.options.every:
-            await cache.store(self._state, self.newest)
-        return self._state
+            await cache.store(content, self.newest)
+        return state
 
     async def _resume(self, call: Call, cache: SnapshotCache, version: int) -> HistoryPage | None:
         """Adopts the state of a valid snapshot, and returns the page that begins with the snapshot's last event."""
-        snapshot = await cache.find(self._state, self._evolve)
+        snapshot = await cache.find(self._state)
         if snapshot is None:
             return None
         page = await self._load(call, snapshot.last_version - 1, version)

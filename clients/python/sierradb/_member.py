@@ -10,9 +10,10 @@ from typing import TypeAlias
 
 from ._call import BLOCK_MILLIS, Call, log
 from ._deadline import Deadline, require_seconds
-from ._errors import RetryTimeoutError, SierraError
+from ._errors import ExpiredError, RetryTimeoutError, SierraError
 from ._events import Event
-from ._feed import PAGE_FIELDS, Filter, Start, decode_page, filter_arguments, start_arguments
+from ._expiry import EXCLUDE_OR_ALLOW
+from ._feed import PAGE_FIELDS, Filter, Page, Start, decode_page, filter_arguments, start_arguments
 from ._group import Group, is_superseded
 from ._pool import Pool
 from ._protocol import Argument, Command, Reply
@@ -37,6 +38,7 @@ class WorkOptions:
     timeout: float | None
     concurrency: int
     grace: float
+    allow_expired: bool
 
     def __post_init__(self) -> None:
         require_seconds("grace", self.grace)
@@ -152,7 +154,7 @@ class Member:
         block = _HOLDING_BLOCK_MILLIS if holds else BLOCK_MILLIS
         self._is_polling = True
         try:
-            page = decode_page(await self._settle(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS))
+            page = await self._next_page(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS)
         except SierraError as error:
             if not is_superseded(error, self.options.filter.version):
                 raise
@@ -162,6 +164,28 @@ class Member:
             self.schedule.load(page.events, page.token)
         finally:
             self._is_polling = False
+
+    async def _next_page(self, deadline: Deadline, *arguments: Argument) -> Page:
+        """Asks each time whether the node knows COMPLETE, because the next poll can reach an upgraded node."""
+        if self.options.allow_expired:
+            return decode_page(await self._settle(deadline, *arguments))
+        try:
+            return decode_page(await self._settle(deadline, *arguments, "COMPLETE"))
+        except SierraError as error:
+            if error.code == "EXPIRED":
+                reason = str(error).removeprefix("EXPIRED ")
+                raise ExpiredError(
+                    f"EXPIRED the group {self.group!r} would skip expired events ({reason}): {EXCLUDE_OR_ALLOW}"
+                ) from None
+            if not str(error).endswith("but got 'COMPLETE'"):
+                raise
+        page = decode_page(await self._settle(deadline, *arguments))
+        if page.expired:
+            log.warning(
+                "the group %r may have skipped expired events: upgrade the server, which cannot check the filter",
+                self.group,
+            )
+        return page
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:
         call = Call(self._pool, deadline, is_consumer=True)

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID, uuid4
 
@@ -71,8 +71,8 @@ class Record:
 class MemoryLog:
     """Behaves like a server with default settings. Not thread-safe."""
 
-    def __init__(self) -> None:
-        self._clock = datetime.now(timezone.utc) - EPOCH
+    def __init__(self, now: datetime) -> None:
+        self._clock = now - EPOCH
         self._streams: dict[Stream, list[Record]] = {}
         self._records: dict[tuple[int, type, UUID], Record] = {}
         self._deadlines: dict[Stream, tuple[int, Later]] = {}
@@ -108,16 +108,16 @@ class MemoryLog:
             record.erase()
         return len(self.events(stream))
 
-    def advance(self, duration: timedelta) -> None:
-        end = self._clock + duration
+    def move_clock_to(self, time: datetime) -> None:
+        """Fires the deadlines that fall due. The clock never moves backward."""
+        end = max(self._clock, time - EPOCH)
         self._fire(self._deadlines, end // _MILLISECOND)
         self._clock = end
 
     def _fire(self, streams: Iterable[Stream], until: int) -> None:
         pending = [self._deadlines[stream] for stream in streams if stream in self._deadlines]
-        for due_time, later in sorted(pending, key=lambda deadline: deadline[0]):
-            if due_time > until:
-                return
+        due = [(due_time, later) for due_time, later in pending if due_time <= until]
+        for due_time, later in sorted(due, key=lambda deadline: deadline[0]):
             self._clock = max(self._clock, due_time * _MILLISECOND)
             del self._deadlines[later.stream]
             event = Append(later.stream, "any", later.id, later.name, later.payload, later.metadata)

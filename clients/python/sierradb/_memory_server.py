@@ -2,7 +2,7 @@
 
 import threading
 from collections.abc import Callable, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from redis.asyncio import Connection as RedisConnection
 
@@ -17,22 +17,29 @@ class MemoryServer:
     EMAPPEND is rejected, and the client then sends the same events in a transaction.
     """
 
-    def __init__(self) -> None:
-        self._log = MemoryLog()
+    def __init__(self, clock: Callable[[], datetime]) -> None:
+        self._clock = clock
+        self._advanced = timedelta(0)
+        self._log = MemoryLog(clock())
         self._lock = threading.Lock()
         self._encode: Callable[[Argument], bytes] = RedisConnection().encoder.encode  # also refuses wrong types
 
     def advance(self, duration: timedelta) -> None:
         with self._lock:
-            self._log.advance(duration)
+            self._advanced += duration
+            self._keep_time()
 
     def exchange(self, commands: Sequence[Command]) -> list[Reply]:
         """Returns a reply to each command, or raises the first error. A transaction is a request of its own."""
         encoded = [[bytes(self._encode(argument)) for argument in command] for command in commands]
         with self._lock:
+            self._keep_time()
             if commands[0] == MULTI:
                 return [b"OK"] + [b"QUEUED"] * (len(commands) - 2) + [self._commit(encoded[1:-1])]
             return [self._answer(command) for command in encoded]
+
+    def _keep_time(self) -> None:
+        self._log.move_clock_to(self._clock() + self._advanced)
 
     def _answer(self, command: Words) -> Reply:
         match command:

@@ -1,21 +1,23 @@
-"""Connects the traces of requests with those of their events' handlers."""
+"""Connects the traces of requests with those of their events' handlers, by the conventions for messaging."""
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 
 from opentelemetry import trace
 from opentelemetry.context import Context
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
-from ._events import Event
+from ._errors import ProjectionError
+from ._events import Event, fields_of
 from ._feed import Delay
-from ._metadata import fields_of
+from ._page_handlers import Stopped
 from ._tracing import Tracing
 
 _W3C = TraceContextTextMapPropagator()
+_MAX_LINKS = 128  # the default limit of the SDK
 
-_cause: ContextVar[dict[str, object] | None] = ContextVar("sierradb_cause", default=None)
+_cause: ContextVar[Event | None] = ContextVar("sierradb_cause", default=None)
 
 
 class OpenTelemetryTracing(Tracing):
@@ -26,42 +28,80 @@ class OpenTelemetryTracing(Tracing):
         captured: dict[str, object] = {}
         span = trace.get_current_span().get_span_context()
         if span.is_valid:
-            headers: dict[str, str] = {}
-            _W3C.inject(headers)
-            captured = {"traceparent": headers["traceparent"], "correlation_id": trace.format_trace_id(span.trace_id)}
-        return captured | (_cause.get() or {})
+            _W3C.inject(captured)
+            captured["correlation_id"] = trace.format_trace_id(span.trace_id)
+        if cause := _cause.get():
+            captured["correlation_id"] = _text_in(fields_of(cause), "correlation_id") or str(cause.id)
+            captured["causation_id"] = str(cause.id)
+        return captured
 
     @contextmanager
-    def handling(self, name: str, event: Event) -> Iterator[None]:
-        metadata = fields_of(event)
+    def event_span(self, group: str, event: Event) -> Iterator[None]:
+        with self._span(group, [event], {"messaging.message.id": str(event.id)}), self.caused_by(event):
+            yield
+
+    def page_span(self, read_model: str, events: Sequence[Event]) -> AbstractContextManager[None]:
+        return self._span(read_model, events, {"messaging.batch.message_count": len(events)})
+
+    @contextmanager
+    def caused_by(self, event: Event) -> Iterator[None]:
+        token = _cause.set(event)
+        try:
+            yield
+        finally:
+            _cause.reset(token)
+
+    @contextmanager
+    def _span(self, name: str, events: Sequence[Event], attributes: Mapping[str, str | int]) -> Iterator[None]:
         with self._tracer.start_as_current_span(
             f"process {name}",
             context=Context(),  # a new root, because a handler can run days after the request
             kind=trace.SpanKind.CONSUMER,
-            links=_links_to(metadata.get("traceparent")),
+            attributes={
+                "messaging.system": "sierradb",
+                "messaging.operation.name": "process",
+                "messaging.operation.type": "process",
+                "messaging.consumer.group.name": name,
+                **attributes,
+            },
+            links=_links_to(events),
             record_exception=False,
             set_status_on_exception=False,
         ) as span:
-            correlation_id = _as_id(metadata.get("correlation_id")) or str(event.id)
-            token = _cause.set({"correlation_id": correlation_id, "causation_id": str(event.id)})
             try:
                 yield
-            except Delay:
+            except (Delay, Stopped):
                 raise
             except BaseException as error:  # the timeout of an async handler is a cancellation
-                span.record_exception(error)
-                span.set_status(trace.StatusCode.ERROR, type(error).__name__)
+                _record_failure(span, error)
                 raise
-            finally:
-                _cause.reset(token)
 
 
-def _links_to(traceparent: object) -> list[trace.Link]:
-    if not isinstance(traceparent, str):
-        return []
-    span = trace.get_current_span(_W3C.extract({"traceparent": traceparent}, Context())).get_span_context()
-    return [trace.Link(span)] if span.is_valid else []
+def _record_failure(span: trace.Span, error: BaseException) -> None:
+    if isinstance(error, ProjectionError):
+        error = error.__cause__ or error
+    span.record_exception(error)
+    span.set_attribute("error.type", type(error).__name__)
+    span.set_status(trace.StatusCode.ERROR, type(error).__name__)
 
 
-def _as_id(value: object) -> str | None:
-    return value if isinstance(value, str) else None
+def _links_to(events: Sequence[Event]) -> list[trace.Link]:
+    """Returns one link for each span that has appended some of the events."""
+    links: dict[str, trace.Link] = {}
+    for event in events:
+        metadata = fields_of(event)
+        parent = _text_in(metadata, "traceparent")
+        if not parent or parent in links:
+            continue
+        headers = {"traceparent": parent, "tracestate": _text_in(metadata, "tracestate")}
+        span = trace.get_current_span(_W3C.extract(headers, Context())).get_span_context()
+        if span.is_valid:
+            links[parent] = trace.Link(span)
+        if len(links) == _MAX_LINKS:
+            break
+    return list(links.values())
+
+
+def _text_in(metadata: Mapping[str, object], key: str) -> str:
+    value = metadata.get(key)
+    return value if isinstance(value, str) else ""

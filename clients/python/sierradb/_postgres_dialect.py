@@ -1,13 +1,13 @@
 """The SQL and the error codes of PostgreSQL. All settings are local to a transaction, as PgBouncer requires."""
 
 import math
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from ._deadline import Deadline
-from ._dialect import Dialect, Location, table_in
+from ._dialect import TABLE, CheckpointSchema, Dialect, Table, TableName
 from ._session import IN_TRANSACTION, TRANSACTION_RULE, Db, Session, as_text
 
 _IDLE_MILLIS = 30_000  # after which the server frees the checkpoint of an instance that is frozen or unreachable
@@ -21,15 +21,16 @@ _MISSING = ("42P01", "3F000")  # the table or its schema
 # Read-only, idle for too long, shut down, disconnected. 08P01 can also be a statement with too few parameters.
 _UNUSABLE = ("25006", "25P03", "57P0", "080")
 _NO_SUCH_CURSOR = "34000"
+_POLICY_FAILURES = ("42704", "22", "P0")  # an unknown setting, an invalid value, or an exception of a function
 
 # OFFSET makes the subquery read the settings before the outer query changes them.
 _BEGIN = """
-    SELECT pg_backend_pid(), isolation, search_path, lock_timeout, idle_timeout,
+    SELECT pg_backend_pid(), isolation, search_path, role, lock_timeout, idle_timeout,
         set_config('lock_timeout', $1, true),
         CASE WHEN idle_timeout = $2 THEN set_config('idle_in_transaction_session_timeout', $3, true) END
     FROM (
         SELECT current_setting('transaction_isolation') AS isolation, current_setting('search_path') AS search_path,
-            current_setting('lock_timeout') AS lock_timeout,
+            current_setting('role') AS role, current_setting('lock_timeout') AS lock_timeout,
             current_setting('idle_in_transaction_session_timeout') AS idle_timeout
         OFFSET 0
     ) AS settings"""
@@ -49,9 +50,29 @@ _RESTORE_SEARCH_PATH = """
     SELECT pg_catalog.set_config('search_path', {original}, false), pg_catalog.set_config('search_path', path, true)
     FROM (SELECT pg_catalog.current_setting('search_path') AS path OFFSET 0) AS handler WHERE path <> {original}"""
 
-_FIND_TABLE = """
-    SELECT nspname::text, current_schema()::text
-    FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = to_regclass($1)"""
+# Returns a row if a handler has changed the role, which may lack the permissions for the client's statements.
+_RESTORE_ROLE = """
+    SELECT pg_catalog.set_config('sierradb.role', role, true), pg_catalog.set_config('role', {original}, true)
+    FROM (SELECT pg_catalog.current_setting('role') AS role OFFSET 0) AS handler WHERE role <> {original}"""
+_RESUME_HANDLER_ROLE = "SELECT pg_catalog.set_config('role', pg_catalog.current_setting('sierradb.role'), true)"
+
+_FIND_TABLES = """
+    SELECT nspname::text, relname::text, row_security_active(pg_class.oid)
+    FROM unnest(ARRAY[{names}]::text[]) WITH ORDINALITY AS wanted (name, number)
+        LEFT JOIN pg_class ON pg_class.oid = to_regclass(name)
+        LEFT JOIN pg_namespace ON pg_namespace.oid = relnamespace
+    ORDER BY number"""
+
+_CHECKPOINT_SCHEMAS = f"""
+    SELECT name::text, name = current_schema()
+    FROM unnest(current_schemas(true)) WITH ORDINALITY AS path (name, number)
+    WHERE to_regclass(quote_ident(name) || '.{TABLE}') IS NOT NULL ORDER BY number"""
+
+_ALL_CHECKPOINT_SCHEMAS = f"""
+    SELECT nspname::text FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+    WHERE relname = '{TABLE}' AND relpersistence <> 't'
+        AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
+    ORDER BY array_position(current_schemas(false), nspname), nspname"""
 
 _IDLE_SECONDS = """
     SELECT CASE WHEN state LIKE 'idle%' THEN extract(epoch FROM clock_timestamp() - state_change) ELSE 0 END::float8
@@ -73,7 +94,7 @@ class PostgresDialect(Dialect):
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
-        self._isolation = self._search_path = self._lock_timeout = ""  # as the transaction has found them
+        self._isolation = self._search_path = self._role = self._lock_timeout = ""  # as the transaction has found them
 
     def parameter(self, number: int) -> str:
         return f"${number}"
@@ -97,22 +118,33 @@ class PostgresDialect(Dialect):
             yield
 
     @asynccontextmanager
-    async def running_handlers(self) -> AsyncIterator[None]:
+    async def running_handlers(self, then: Callable[[], Awaitable[None]]) -> AsyncIterator[None]:
         await self.session.execute(f"{self._restore_lock_timeout()}; {_PREVENT_COMMIT}")
         async with self.session.supervising_handlers():
             yield
         restore_search_path = _RESTORE_SEARCH_PATH.format(original=_literal(self._search_path))
+        restore_role = _RESTORE_ROLE.format(original=_literal(self._role))
         try:
-            await self.session.execute(f"{_ALLOW_COMMIT}; {restore_search_path}")
+            has_other_role = await self.session.execute(f"{_ALLOW_COMMIT}; {restore_search_path}; {restore_role}")
         except Exception as error:
             if self.session.sql_state(error) == _NO_SUCH_CURSOR:  # another transaction has begun after a rollback
                 raise RuntimeError(TRANSACTION_RULE) from error
             raise
+        await then()
+        if has_other_role:
+            await self.session.execute(_RESUME_HANDLER_ROLE)  # for deferred triggers
 
-    async def find_table(self, schema: str | None) -> Location | None:
-        for found, current in await self.session.query(_FIND_TABLE, table_in(schema)):
-            return Location(as_text(found), current and as_text(current))
-        return None
+    async def find_tables(self, names: Sequence[TableName]) -> list[Table | None]:
+        parameters = ", ".join(self.parameter(number + 1) for number in range(len(names)))
+        rows = await self.session.query(_FIND_TABLES.format(names=parameters), *(name.sql for name in names))
+        return [Table(as_text(schema), as_text(name), is_active) if name else None for schema, name, is_active in rows]
+
+    async def checkpoint_schemas(self) -> list[CheckpointSchema]:
+        rows = await self.session.query(_CHECKPOINT_SCHEMAS)
+        return [CheckpointSchema(as_text(name), bool(is_current)) for name, is_current in rows]
+
+    async def all_checkpoint_schemas(self) -> list[str]:
+        return [as_text(name) for (name,) in await self.session.query(_ALL_CHECKPOINT_SCHEMAS)]
 
     def is_table_missing(self, error: BaseException) -> bool:
         return self.session.sql_state(error) in _MISSING
@@ -122,6 +154,9 @@ class PostgresDialect(Dialect):
 
     def is_contention(self, error: BaseException) -> bool:
         return self.session.sql_state(error) in (*_TEMPORARY, _CANCELED, *_CREATED_CONCURRENTLY)
+
+    def is_policy_failure(self, error: BaseException) -> bool:
+        return self.session.sql_state(error).startswith(_POLICY_FAILURES)
 
     def is_snapshot_stale(self, error: BaseException) -> bool:
         return self.session.sql_state(error) == _SERIALIZATION_FAILURE
@@ -138,7 +173,7 @@ class PostgresDialect(Dialect):
         replaced = known.value if limits_idle_time and known.needs_limit else ""
         (row,) = await self.session.query(_BEGIN, _lock_millis(deadline), replaced, str(_IDLE_MILLIS))
         self.backend = int(row[0])
-        self._isolation, self._search_path, self._lock_timeout, idle_timeout = map(as_text, row[1:5])
+        self._isolation, self._search_path, self._role, self._lock_timeout, idle_timeout = map(as_text, row[1:6])
         if limits_idle_time and idle_timeout != known.value:
             is_limited = bool(await self.session.query(_LIMIT_DEFAULT_IDLE_TIME))
             _idle_timeouts[self.session.connection] = _IdleTimeout(idle_timeout, is_limited)

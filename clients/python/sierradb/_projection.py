@@ -1,38 +1,35 @@
 """Applies the feed to a SQL read model."""
 
 import math
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import ExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 from ._backoff import Backoff
-from ._blocking import refuse_generator
-from ._call import Call, log
-from ._checkpoint import REBUILD, Checkpoint
+from ._call import log
+from ._checkpoint import Checkpoint, Stored, classified_errors, diverged, require_complete, require_name
 from ._database import Database
 from ._deadline import Deadline
+from ._definition import Definition, Selection
 from ._dialect import Dialect
 from ._errors import DivergedError, RetryTimeoutError, SierraError, SupersededError
-from ._event_kinds import DELETIONS, is_application_event, is_deletion
-from ._events import Event
-from ._expiry import ExpiryDetector
-from ._feed import Filter, Follower, Page, as_sequence
-from ._handler_watch import HandlerWatch, Progress
-from ._handlers import failure_of, require_function
+from ._event_kinds import DELETIONS
+from ._events import ERASED
+from ._feed import Filter, Page
+from ._follower import Follower
+from ._handler_watch import HandlerWatch
+from ._handlers import failure_of
+from ._missed_events import MissedEventSearch
+from ._page_handlers import PageHandlers, ProjectionHandler, Stopped
 from ._pool import Pool
-from ._session import LOCK_WAIT_SECONDS, Db, TemporaryFailure
+from ._session import LOCK_WAIT_SECONDS, Contention, Db, TemporaryFailure
+from ._table_guard import TableGuard, another_filter
+from ._tables import TableMissingError, Tables, parse_table_names
 from ._token import is_before, position_of, version_of
-
-ProjectionHandler: TypeAlias = Callable[[Db, Event], object]
 
 _LOCKED_POLL_SECONDS = 3
 _SUPERSEDED_WARNING_SECONDS = 60
 _SUPERSEDED_CHECK_SECONDS = 0.5
-
-
-class _Stopped(Exception):
-    """Rolls a page back."""
 
 
 @dataclass(frozen=True)
@@ -41,23 +38,20 @@ class ProjectOptions:
 
     handler: ProjectionHandler
     filter: Filter
+    tables: Sequence[str]
     on_deletion: ProjectionHandler | None
     allow_expired: bool
     until_caught_up: bool
-    schema: str | None
-    create_table: bool
 
-    def feed_filter(self) -> Filter:
-        """Adds the tombstones for `on_deletion`. The server accepts ERASURES only with prefixes."""
-        if self.on_deletion and as_sequence(self.filter.prefixes):
-            return replace(self.filter, erasures=True)
-        if self.on_deletion and (names := as_sequence(self.filter.names)):
-            return replace(self.filter, names=[*names, *DELETIONS])
-        return self.filter
-
-    def validate(self, *, is_async: bool) -> None:
-        for handler in (self.handler, self.on_deletion or self.handler):
-            require_function(handler, "a handler must be a function of a connection and an event", is_async=is_async)
+    def feed_filter(self, selection: Selection) -> Filter:
+        """Adds erased events, and the tombstones for `on_deletion`. The server accepts ERASURES only with prefixes."""
+        names = selection.names | {ERASED}
+        erasures = self.filter.erasures
+        if self.on_deletion and selection.prefixes:
+            erasures = True
+        elif self.on_deletion:
+            names = names.union(DELETIONS)
+        return replace(self.filter, names=sorted(names), erasures=erasures)
 
 
 class Projection:
@@ -67,24 +61,36 @@ class Projection:
     replaced the token from which the page starts.
     """
 
+    _guard: TableGuard  # exists once `_open` has found the tables
+
     def __init__(self, pool: Pool, name: str, db: Db, options: ProjectOptions, is_stopped: Callable[[], bool]) -> None:
-        self._checkpoint = Checkpoint(name, options.schema)
-        options.validate(is_async=pool.is_async)
-        filter = options.feed_filter()
+        self._name = require_name(name)
+        self._selection = Selection.of(options.filter)
+        self._table_names = parse_table_names(options.tables)
+        self._handlers = PageHandlers(pool, name, self._selection.names, options.handler, options.on_deletion)
         self._pool = pool
-        self._name = name
         self._options = options
-        self._version = max(int(filter.version or 0), 0)  # the server rejects a negative version
+        self._version = self._selection.version
         self._is_stopped = is_stopped
         self._until_stopped = Deadline(math.inf, is_stopped)
+        self._tables: Tables | None = None
+        self._is_open = False
         self._is_complete = False
         self._is_committing = False
         self._has_tried_to_take_over = False
+        self._search: MissedEventSearch | None = None
         self._last_token: str | None = None  # the last token that this instance has read or committed
         self._database = Database.of(db, pool, is_stopped, runs_handlers=True)
         self._watch = HandlerWatch(pool, self._database, is_stopped)
-        self._follower = Follower(pool, "", filter, name, is_stopped)
-        self._expiry = ExpiryDetector(name, as_sequence(filter.prefixes))
+        self._follower = Follower(
+            pool,
+            options.feed_filter(self._selection),
+            is_stopped,
+            allow_expired=options.allow_expired,
+            name=name,
+            read_model=name,
+            needs_erased=None if options.on_deletion else self._selection.matches,
+        )
 
     async def run(self) -> None:
         async with self._pool.running_handlers(grace=0):
@@ -99,19 +105,24 @@ class Projection:
 
     async def _advance_until_superseded(self) -> int | None:
         """Returns the higher version that has superseded this instance, if any."""
-        token = None
+        stored = None
         backoff = Backoff(self._pool, self._name, self._until_stopped)
         while not self._is_complete and not self._is_stopped():
             try:
-                token = token or await self._stored_token()
-                if version_of(token) > self._version:
-                    return version_of(token)
-                token = await (self._take_over(token) if version_of(token) < self._version else self._advance(token))
+                stored = stored or await self._read_checkpoint()
+                version = version_of(stored.token)
+                if version > self._version:
+                    return version
+                stored = await (self._take_over(stored) if version < self._version else self._advance(stored))
                 backoff.on_success()
             except TemporaryFailure as failure:
-                token = None
+                stored = None
                 await backoff.pause_after(failure)
-            except _Stopped:
+            except TableMissingError:
+                if not self._is_open:
+                    raise
+                stored, self._is_open = None, False
+            except Stopped:
                 break
         return None
 
@@ -130,86 +141,132 @@ class Projection:
                 await self._database.require_open()
                 await self._pool.sleep_until(next_warning.within(_SUPERSEDED_CHECK_SECONDS))
 
-    async def _stored_token(self) -> str:
+    async def _read_checkpoint(self) -> Stored:
         async with self._database.session(self._lock_wait()) as dialect:
-            await self._checkpoint.find_or_create(dialect, self._lock_wait(), may_create=self._options.create_table)
-            while (token := await self._checkpoint.read(dialect, self._lock_wait())) is None:
-                await self._checkpoint.insert(dialect, self._lock_wait())
-        return token
+            if self._is_open:
+                with classified_errors(dialect):
+                    async with dialect.reading(self._lock_wait()):
+                        stored = await self._guard.checkpoint.read(dialect)
+                if stored:
+                    return stored
+            return await self._open(dialect)
 
-    async def _advance(self, token: str, limit: Deadline | None = None) -> str | None:
-        """Returns the token that this instance has committed, or None if the stored token must be read again."""
+    async def _open(self, dialect: Dialect) -> Stored:
+        """Finds and checks the tables, at the start and after a table or the checkpoint has vanished.
+
+        A failed check also rolls back a new checkpoint table, which could hide that of an older release.
+        """
+        self._is_open = False
+        with classified_errors(dialect):
+            async with dialect.reading(self._lock_wait()):
+                await self._resolve_tables(dialect)
+        async with self._guard.checkpoint.locked(dialect, self._lock_wait(), initial_version=self._version) as stored:
+            if stored is None:
+                raise Contention("the checkpoint was deleted")
+            if version_of(stored.token) <= self._version:
+                await self._guard.check(dialect, stored.token)
+        self._is_open = True
+        return stored
+
+    async def _resolve_tables(self, dialect: Dialect) -> None:
+        if self._tables is None:
+            self._tables = await Tables.resolve(dialect, self._name, self._table_names)
+            checkpoint = Checkpoint(self._name, self._tables.schema)
+        else:
+            self._tables = await self._tables.resolve_again(dialect, self._name)
+            checkpoint = self._guard.checkpoint
+        self._guard = TableGuard(checkpoint, self._tables, self._selection)
+
+    async def _advance(self, stored: Stored, limit: Deadline | None = None) -> Stored | None:
+        """Returns what this instance has committed, or None if the checkpoint must be read again."""
         try:
-            page = await self._poll(token, limit)
+            page = await self._poll(stored, limit)
         except SierraError:
-            if self._is_stopped() or await self._stored_token() != token:
+            if self._is_stopped() or (await self._read_checkpoint()).token != stored.token:
                 return None
             raise
         if page is None or self._is_stopped():
             return None
-        has_moved = page.token != token
-        if has_moved and not await self._commit(token, page):
-            return None
+        committed = None
+        if page.token != stored.token:
+            async with self._page_session() as (dialect, spans), dialect.transaction(self._lock_wait()):
+                committed = await self._apply(dialect, spans, stored.token, page)
+            if committed is None:
+                return None
         self._record(page)
-        return page.token if has_moved else None
+        return committed
 
-    async def _commit(self, token: str, page: Page) -> bool:
-        async with self._page_session() as dialect, dialect.transaction(self._lock_wait()):
-            if not await self._checkpoint.replace(dialect, token, page.token):
-                return False
-            await self._apply(dialect, page.events)
-        return True
-
-    async def _take_over(self, token: str) -> str | None:
+    async def _take_over(self, stored: Stored) -> Stored | None:
         """Stores this instance's higher version. That needs a poll, because the filter may have changed too."""
+        try:
+            await self._require_no_missed_events(stored, self._until_stopped)
+        except RetryTimeoutError:  # the instance has stopped
+            return None
         if self._has_tried_to_take_over:
             committed = await self._take_over_under_lock()
         else:
             self._has_tried_to_take_over = True
-            committed = await self._advance(token, self._until_stopped)
+            committed = await self._advance(stored, self._until_stopped)
         if committed:
             log.info("the read model %r has stored the filter version %d", self._name, self._version)
         return committed
 
-    async def _take_over_under_lock(self) -> str | None:
+    async def _take_over_under_lock(self) -> Stored | None:
         """Polls inside the transaction, because a busy instance of an older version could win every race."""
-        async with self._page_session() as dialect:
-            async with self._checkpoint.locked(dialect, self._lock_wait()) as token:
-                if token is None or version_of(token) >= self._version:
+        async with self._page_session() as (dialect, spans):
+            async with self._guard.checkpoint.locked(dialect, self._lock_wait()) as stored:
+                if stored is None or version_of(stored.token) >= self._version:
                     return None
+                limit = self._until_stopped.within(_LOCKED_POLL_SECONDS)
                 try:
-                    page = await self._poll(token, self._until_stopped.within(_LOCKED_POLL_SECONDS))
+                    await self._require_no_missed_events(stored, limit)
+                    page = await self._poll(stored, limit)
                 except RetryTimeoutError:  # the poll has logged the reason
                     return None
-                if page is None or not await self._checkpoint.replace(dialect, token, page.token):
+                if page is None:
                     return None
-                await self._apply(dialect, page.events)
+                committed = await self._apply(dialect, spans, stored.token, page)
         self._record(page)
-        return page.token
+        return committed
+
+    async def _require_no_missed_events(self, stored: Stored, deadline: Deadline) -> None:
+        require_complete(self._name, stored.token)
+        if stored.definition is None:
+            return
+        if self._search is None or self._search.old != stored.definition.selection:
+            self._search = MissedEventSearch(
+                self._pool,
+                self._name,
+                stored.definition.selection,
+                self._selection,
+                self._is_stopped,
+                allow_expired=self._options.allow_expired,
+                allow_erased=self._options.on_deletion is not None,
+            )
+        await self._search.require_none_before(stored.token, deadline)
 
     def _record(self, page: Page) -> None:
         self._is_complete = self._options.until_caught_up and page.caught_up
         self._last_token = page.token
 
-    async def _poll(self, token: str, limit: Deadline | None = None) -> Page | None:
+    async def _poll(self, stored: Stored, limit: Deadline | None = None) -> Page | None:
         """Waits for events only without a limit."""
-        self._checkpoint.require_complete(token)
-        self._notice_rewind(token)
-        self._follower.token = token if position_of(token) else ""
+        require_complete(self._name, stored.token)
+        self._notice_rewind(stored.token)
+        token = stored.token if position_of(stored.token) else ""
         try:
-            page = await (self._follower.poll_without_blocking(limit) if limit else self._follower.poll())
+            return await (self._follower.poll_without_blocking(token, limit) if limit else self._follower.poll(token))
         except DivergedError as error:
-            raise self._checkpoint.diverged() from error
+            raise diverged(self._name) from error
         except SierraError as error:
             if "for another filter" not in str(error):
                 raise
+            if stored.definition:
+                raise another_filter(self._name, self._version) from error
             raise SierraError(
-                f"INVALIDARG the read model {self._name!r} was built with another filter or on_deletion. {REBUILD}. "
-                "To apply the change only to later events, raise the filter's version"
+                f"INVALIDARG the checkpoint of the read model {self._name!r} records no tables and names: "
+                f"raise the filter's version to {self._version + 1}"
             ) from error
-        if page and page.expired and not self._options.allow_expired:
-            await self._expiry.check(Call(self._pool, limit or self._until_stopped, is_consumer=True), token, page)
-        return page
 
     def _notice_rewind(self, token: str) -> None:
         last, self._last_token = self._last_token, token
@@ -224,52 +281,50 @@ class Projection:
                     self._name,
                 )
         if last and is_before(token, last):
-            self._expiry.forget()
+            self._follower.on_rewind()
 
     @asynccontextmanager
-    async def _page_session(self) -> AsyncIterator[Dialect]:
-        """Lends a session, and reports any error after the last handler as a failed commit."""
+    async def _page_session(self) -> AsyncIterator[tuple[Dialect, ExitStack]]:
+        """Lends a session, and reports any error after the last handler as a failed commit.
+
+        The stack keeps the page's span open until the transaction has ended.
+        """
         self._is_committing = False
         async with self._database.session(self._lock_wait()) as dialect:
             try:
-                yield dialect
+                with ExitStack() as spans:
+                    yield dialect, spans
             except Exception as error:
                 if self._is_committing:
                     raise failure_of(self._name, "commit a page", error) from error
                 raise
 
-    async def _apply(self, dialect: Dialect, events: list[Event]) -> None:
-        async with dialect.running_handlers():
-            with self._watch.watching(dialect) as progress:
-                await self._call_handlers(progress, events)
-            self._is_committing = True
+    async def _apply(self, dialect: Dialect, spans: ExitStack, token: str, page: Page) -> Stored | None:
+        """Returns what the transaction will commit, or None if the stored token is not `token`."""
+        guard = self._guard
+        if not await guard.checkpoint.replace(dialect, token, page.token):
+            return None
+        recorded, filled = await guard.check(dialect, token)
+        definition = Definition(guard.tables.names, filled, self._selection, self._options.on_deletion is not None)
+        events = self._handlers.select(page.events)
 
-    async def _call_handlers(self, progress: Progress, events: list[Event]) -> None:
-        session, is_stopped = progress.dialect.session, self._is_stopped
-        connection, handler, on_deletion = session.handler_argument(), self._options.handler, self._options.on_deletion
-        names = as_sequence(self._options.filter.names) if on_deletion else ()  # `feed_filter` may have added names
-        plain_type: type = type(None)  # inspecting every result would cost as much as an insert into SQLite
-        for event in events:
-            if is_application_event(event) and (not names or event.name in names):
-                function = handler
-            elif on_deletion and is_deletion(event):
-                function = on_deletion
-            else:
-                continue
-            if is_stopped():
-                raise _Stopped
-            progress.calls += 1
-            try:
-                with self._pool.tracing.handling(self._name, event):
-                    result = function(connection, event)
-                    if type(result) is not plain_type:
-                        result = await self._pool.result_of(result)
-                        refuse_generator(result)
-                        plain_type = type(result)
-                    await session.finish_call()
-            except Exception as error:
-                step = f"apply {event.name}, version {event.version} of {event.stream!r}"
-                raise failure_of(self._name, step, error, event) from error
+        async def define() -> None:
+            nonlocal definition
+            if events:
+                definition = replace(definition, filled=await guard.tables.filled(dialect))
+            if definition != recorded:
+                await guard.checkpoint.define(dialect, definition)
+
+        if events:
+            spans.enter_context(self._pool.tracing.page_span(self._name, events))
+            async with dialect.running_handlers(then=define):
+                with self._watch.watching(dialect) as progress:
+                    await self._handlers.call(progress, events, self._is_stopped)
+                self._is_committing = True
+        else:
+            self._is_committing = True
+            await define()
+        return Stored(page.token, definition)
 
     def _lock_wait(self) -> Deadline:
         return self._until_stopped.within(LOCK_WAIT_SECONDS)

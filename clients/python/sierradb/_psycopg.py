@@ -32,7 +32,10 @@ class PsycopgSession(Session):
         return rows
 
     async def execute(self, sql: str, *values: str) -> int:
-        return int((await self._run(sql, values)).rowcount)
+        cursor = await self._run(sql, values)
+        while cursor.nextset():
+            pass
+        return int(cursor.rowcount)
 
     @asynccontextmanager
     async def reading(self, deadline: Deadline) -> AsyncIterator[bool]:

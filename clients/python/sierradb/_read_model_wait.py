@@ -1,14 +1,16 @@
 """Waits until a read model shows a decision."""
 
+from collections.abc import Sequence
 from typing import Any
 
-from ._checkpoint import Checkpoint
+from ._checkpoint import diverged, require_complete, require_name
 from ._checkpoint_polls import Polls, Reading, polls_of
 from ._deadline import Deadline, require_seconds
 from ._decision import Outcome
 from ._errors import ReadModelTimeoutError
 from ._pool import Pool
 from ._session import Db
+from ._tables import parse_table_names
 from ._token import next_sequences
 
 _FIRST_PAUSE_SECONDS = 0.002
@@ -19,18 +21,18 @@ _LAGGING = "the read model lags or is not running"
 
 class ReadModelWait:
     def __init__(
-        self, pool: Pool, name: str, db: Db, outcome: Outcome[Any], timeout: float, schema: str | None
+        self, pool: Pool, name: str, db: Db, outcome: Outcome[Any], timeout: float, tables: Sequence[str] | None
     ) -> None:
-        self._checkpoint = Checkpoint(name, schema)
+        self._name = require_name(name)
         self._positions = _positions_of(outcome)
         self._timeout = require_seconds("timeout", timeout)
         self._deadline = Deadline(timeout)
         self._pool = pool
         self._db = db
-        self._schema = schema
+        self._tables = None if tables is None else parse_table_names(tables)
 
     async def run(self) -> None:
-        async with polls_of(self._pool, self._checkpoint.name, self._db, self._schema) as polls:
+        async with polls_of(self._pool, self._name, self._db, self._tables) as polls:
             if self._positions:
                 await self._wait(polls)
 
@@ -53,21 +55,20 @@ class ReadModelWait:
         """Returns why the decision is not visible yet, or None."""
         if reading.token is None:
             return reading.obstacle
-        self._checkpoint.require_complete(reading.token)
+        require_complete(self._name, reading.token)
         passed = next_sequences(reading.token)
         is_visible = all(passed.get(partition, 0) > sequence for partition, sequence in self._positions.items())
         return None if is_visible else _LAGGING
 
-    async def _fail_unless_replaced(self, diverged: Reading, polls: Polls) -> None:
+    async def _fail_unless_replaced(self, checked: Reading, polls: Polls) -> None:
         """A reset may have replaced the token during the check."""
         reading = await polls.next(0, self._deadline)
-        if reading is None or reading.token == diverged.token:
-            raise self._checkpoint.diverged()
+        if reading is None or reading.token == checked.token:
+            raise diverged(self._name)
 
     def _timed_out(self, obstacle: str) -> ReadModelTimeoutError:
         return ReadModelTimeoutError(
-            f"TIMEOUT the decision is stored, but not visible in {self._checkpoint.name!r} after {self._timeout:g} s: "
-            f"{obstacle}"
+            f"TIMEOUT the decision is stored, but not visible in {self._name!r} after {self._timeout:g} s: {obstacle}"
         )
 
 

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ._call import Call
+from ._errors import TrimmedError
 from ._events import ROW_FIELDS, Event, decode
 from ._protocol import EMPTY, Command, Reply, as_map, as_version
 
@@ -89,6 +90,12 @@ class History:
         if after != EMPTY and not self._generation.begins <= after <= self.version:
             return False  # the caller's state comes from events that were deleted, or lost in a restore
         return len(self.events) > self.version - self._start()
+
+    @property
+    def omits_events(self) -> bool:
+        """Whether events of the range have expired. Without `after`, the range begins after the last deletion."""
+        start = self._start() if self.range.after == EMPTY else self.range.start(self.version)
+        return len(self.events) <= self.version - start
 
     def request(self) -> Command:
         """Returns the command for the next page."""
@@ -202,9 +209,12 @@ async def load(call: Call, histories: Sequence[History]) -> None:
             await call.wait_for_replica()
 
 
-async def read(call: Call, ranges: Sequence[Range]) -> list[list[Event]]:
+async def read(call: Call, ranges: Sequence[Range], allow_trimmed: bool) -> list[list[Event]]:
     histories = [History(wanted) for wanted in ranges]
     await load(call, histories)
+    for history in histories:
+        if not allow_trimmed and history.omits_events:
+            raise TrimmedError(f"TRIMMED {history.stream} lacks events: pass allow_trimmed=True to read without them")
     return [history.events for history in histories]
 
 

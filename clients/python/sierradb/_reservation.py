@@ -3,6 +3,7 @@
 import threading
 from collections import deque
 from dataclasses import dataclass
+from typing import Protocol
 from weakref import WeakValueDictionary
 
 from ._blocking import resolve
@@ -21,6 +22,15 @@ class PoolTimeout(Exception):
     """The pool has had no free connection. psycopg_pool has an error of the same name."""
 
 
+class Upkeep(Protocol):
+    """What a pool does to a connection between two borrowers."""
+
+    def is_due(self, connection: Db) -> bool: ...
+
+    async def renew(self, connection: Db) -> Db:
+        """Returns the connection or its replacement, which is closed after a failure."""
+
+
 @dataclass(eq=False)
 class _Borrower:
     served: Signal
@@ -31,19 +41,21 @@ class _Borrower:
 class Reservation:
     """Lends the reserved connection or another one of the pool, whichever is free first, in the order of arrival."""
 
-    def __init__(self, db: Db) -> None:
+    def __init__(self, db: Db, upkeep: Upkeep) -> None:
         self._db = db
+        self._upkeep = upkeep
         self._lock = threading.Lock()
         self._holders = 0
         self._reserved: Db = None
         self._is_idle = False  # whether the reserved connection exists and is free
+        self._renewed: Signal | None = None  # set when the latest upkeep has ended
         self._borrowers: deque[_Borrower] = deque()
         self._requests: set[Deadline] = set()  # the calls of `getconn` that are in flight
 
     @staticmethod
-    def of(db: Db) -> "Reservation":
+    def of(db: Db, upkeep: Upkeep) -> "Reservation":
         with _reservations_lock:
-            return _reservations.setdefault(id(db), Reservation(db))
+            return _reservations.setdefault(id(db), Reservation(db, upkeep))
 
     def hold(self) -> None:
         """Reserves the next connection that is borrowed, until each holder has called `release`."""
@@ -53,6 +65,9 @@ class Reservation:
     async def release(self) -> None:
         with self._lock:
             self._holders -= 1
+            renewed = None if self._holders else self._renewed
+        if renewed:
+            await renewed.wait(LOCK_WAIT_SECONDS)
         await self._return_unneeded()
 
     async def borrow(self, pool: Pool, deadline: Deadline) -> Db:
@@ -70,14 +85,36 @@ class Reservation:
         except BaseException:
             self._withdraw(borrower)
             if borrower.connection is not None:
-                await self.give_back(borrower.connection)
+                await self._keep_or_return(borrower.connection)
             raise
         self._withdraw(borrower)
         if borrower.connection is None:
             raise borrower.error or TemporaryFailure("the pool has no free connection")
         return borrower.connection
 
-    async def give_back(self, connection: Db) -> None:
+    async def give_back(self, pool: Pool, connection: Db) -> None:
+        """Ends a use. The upkeep runs in the background, so that borrowers can take any other free connection."""
+        with self._lock:
+            if self._reserved is connection:
+                self._reserved = None
+            if self._try_to_reserve(connection) and self._upkeep.is_due(connection):
+                self._renewed = pool.new_signal()
+                pool.start_background(self._renew(connection, self._renewed))
+                return
+        await self._keep_or_return(connection)
+
+    async def _renew(self, connection: Db, renewed: Signal) -> None:
+        try:
+            connection = await self._upkeep.renew(connection)
+        finally:
+            with self._lock:
+                self._reserved = connection
+            try:
+                await self._keep_or_return(connection)
+            finally:
+                renewed.set()
+
+    async def _keep_or_return(self, connection: Db) -> None:
         with self._lock:
             if self._reserved is connection:
                 self._reserved = None
@@ -144,4 +181,4 @@ class Reservation:
                     self._try_to_reserve(connection)
                 return
         if connection is not None:
-            await self.give_back(connection)
+            await self._keep_or_return(connection)

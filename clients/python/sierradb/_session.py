@@ -43,7 +43,7 @@ class Session(ABC):
 
     @abstractmethod
     async def execute(self, sql: str, *values: str) -> int:
-        """Returns the number of changed rows."""
+        """Returns the number of rows that the last statement has changed or selected."""
 
     @abstractmethod
     def reading(self, deadline: Deadline) -> AbstractAsyncContextManager[bool]:
@@ -96,6 +96,11 @@ class Session(ABC):
 def is_instance(value: object, module: str, name: str) -> bool:
     """Checks for a class of an optional package without importing that package."""
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
+
+
+def is_scoped_session(db: Db) -> bool:
+    is_async = is_instance(db, "sqlalchemy.ext.asyncio", "async_scoped_session")
+    return is_async or is_instance(db, "sqlalchemy.orm", "scoped_session")
 
 
 def as_text(value: str | bytes) -> str:

@@ -3,6 +3,7 @@
 import asyncio
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Protocol, TypeAlias
 
 
@@ -62,6 +63,18 @@ class AsyncSignal:
             timer.cancel()
             self._waiters.remove(waiter)
         return self._is_set
+
+
+class CrossLoopSignal(AsyncSignal):
+    """Can be set in any thread, and awaited in the event loop that has created the signal."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._loop = asyncio.get_running_loop()
+
+    def set(self) -> None:
+        with suppress(RuntimeError):  # the loop is closed, so no task waits
+            self._loop.call_soon_threadsafe(super().set)
 
 
 def _wake(waiter: asyncio.Future[None]) -> None:

@@ -1,19 +1,18 @@
 """The snapshots of `fold`, which are events in `<stream>~` under the stream's partition key."""
 
 import asyncio
-from collections.abc import Callable, Iterator
+import hashlib
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ._call import Call, log
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError
-from ._events import ERASED, ROW_FIELDS, Event, NewEvent, decode
-from ._fold_kind import kind_of
-from ._metadata import fields_of
+from ._events import ERASED, ROW_FIELDS, Event, NewEvent, decode, fields_of
 from ._protocol import EMPTY, Argument, Command, as_map, as_version
 from ._reads import History, Range, load
-from ._state_json import StateFormat, UnsupportedState
+from ._state_json import StateFormat, UnsupportedState, to_json
 from ._writes import Write, new_id
 
 _NAME = "Snapshot"
@@ -32,14 +31,18 @@ class Snapshots:
     """Lets `fold` cache its state in the store.
 
     Attributes:
+        name: Identifies the fold among those of a stream. Include any parameter that `evolve` has captured.
         every: A fold stores a snapshot once it has applied this many events.
         version: Raise this number whenever `evolve` changes, so that `fold` ignores the earlier snapshots.
     """
 
+    name: str
     every: int = 1000
     version: int = 1
 
     def __post_init__(self) -> None:
+        if not isinstance(self.name, str) or not self.name:
+            raise TypeError(f"Snapshots needs a name, such as name='wallet', not {self.name!r}")
         for name, value in (("every", self.every), ("version", self.version)):
             if isinstance(value, bool) or not isinstance(value, int):
                 raise TypeError(f"{name} must be an integer, not {value!r}")
@@ -57,14 +60,24 @@ class Snapshot(NamedTuple):
 
 
 def is_snapshot(event: Event) -> bool:
-    """Returns whether `fold` has stored the event, in any language."""
-    return event.name == _NAME and event.stream.endswith("~") and "fold" in fields_of(event)
+    """Returns whether the event is a snapshot of any client."""
+    return event.name == _NAME and event.stream.endswith("~")
+
+
+def warn_of_unsupported_state(call: Call, stream: str, error: UnsupportedState) -> None:
+    _warn_once(call, _CANNOT_STORE, f"{stream}~", str(error), error)
+
+
+def _warn_once(call: Call, warning: str, stream: str, cause: str, detail: object) -> None:
+    warned = call.snapshot_warnings
+    if len(warned) < _MAX_WARNINGS and warned.setdefault(warning + cause, marker := object()) is marker:
+        log.warning(warning, stream, detail)
 
 
 class SnapshotCache:
     """The snapshots that one fold can use. Every failure is only a warning, and costs the fold's call no time."""
 
-    def __init__(self, call: Call, head: History, options: Snapshots) -> None:
+    def __init__(self, call: Call, head: History, options: Snapshots, state_format: StateFormat) -> None:
         """`head` has the stream's last event."""
         self.options = options
         self._call = call
@@ -72,27 +85,31 @@ class SnapshotCache:
         self._stream = f"{head.stream}~"
         self._key: Command = (b"PARTITION_KEY", head.partition_key)
         self._label: dict[str, object] = {}  # the metadata that marks this fold's snapshots
-        self._format: StateFormat | None = None  # None until a lookup has succeeded
+        self._format = state_format
+        self._has_searched = False
         self._last_version = EMPTY
 
-    async def find(self, initial: object, evolve: Callable[..., object]) -> Snapshot | None:
+    async def find(self, initial: object) -> Snapshot | None:
         """Returns the newest readable snapshot of this fold. The caller must check the snapshot's last event."""
         snapshot = None
         with self._attempting(_CANNOT_USE) as call:
-            state_format = StateFormat(initial, evolve)
-            self._label = {"fold": kind_of(evolve, initial), "fold_version": self.options.version}
-            snapshot = await self._search(call, state_format)
-            self._format = state_format
+            self._label = {
+                "fold": f"python/{self.options.name}",
+                "fold_version": self.options.version,
+                "fold_initial": hashlib.sha256(to_json(initial)).hexdigest(),
+            }
+            snapshot = await self._search(call)
+            self._has_searched = True
         return snapshot
 
-    async def store(self, state: object, last: Event) -> None:
+    async def store(self, state: bytes, last: Event) -> None:
         """Stores the state after the event `last`, unless another fold has stored a snapshot since `find`."""
-        if self._format is None or last.name == ERASED:
+        if not self._has_searched or last.name == ERASED:
             return
         if [last] != self._head.events:  # after a restore during the fold, the state can mix two histories
             return
         try:
-            if await self._append(self._format, state, last):
+            if await self._append(state, last):
                 await self._erase_unless_intact(last)
         except asyncio.CancelledError:
             self._call.start_background(self._erase_unless_intact(last))
@@ -104,15 +121,14 @@ class SnapshotCache:
             options = (*self._key, b"EVENT_ID", new_id())
             await call.send([(b"EERASE", self._stream, version, version, *options)], is_write=True)
 
-    async def _append(self, state_format: StateFormat, state: object, last: Event) -> bool:
+    async def _append(self, state: bytes, last: Event) -> bool:
         """Returns whether the snapshot may be stored."""
         may_be_stored = False
         with self._attempting(_CANNOT_STORE) as call:
             metadata = {**self._label, "last_version": last.version, "last_event_id": str(last.id)}
-            payload = state_format.dump(state)
-            if len(payload) > _MAX_BYTES:
+            if len(state) > _MAX_BYTES:
                 raise UnsupportedState("the state is larger than 32 MB")
-            write = Write.append(self._stream, NewEvent(_NAME, payload, metadata))
+            write = Write.append(self._stream, NewEvent(_NAME, state, metadata))
             if not await self._is_intact(call, last):  # matters for a user who cannot erase
                 return False
             try:
@@ -131,7 +147,7 @@ class SnapshotCache:
             if not await self._is_intact(call, last):
                 await self.erase(self._last_version + 1)
 
-    async def _search(self, call: Call, state_format: StateFormat) -> Snapshot | None:
+    async def _search(self, call: Call) -> Snapshot | None:
         start: Argument = b"+"
         for count in _LOOKUP_PAGES:
             scan = (b"ESCAN", self._stream, start, b"-", b"COUNT", count, b"FIELDS", len(ROW_FIELDS), *ROW_FIELDS)
@@ -141,21 +157,21 @@ class SnapshotCache:
                 self._last_version = as_version(page[b"last_version"])
             events = [decode(self._stream, row) for row in page[b"events"]]
             for event in events:
-                if snapshot := self._read(event, state_format):
+                if snapshot := self._read(event):
                     return snapshot
             if not events or not page[b"has_more"]:
                 break
             start = events[-1].version - 1
         return None
 
-    def _read(self, event: Event, state_format: StateFormat) -> Snapshot | None:
+    def _read(self, event: Event) -> Snapshot | None:
         metadata = fields_of(event)
         if event.name != _NAME or any(metadata.get(key) != value for key, value in self._label.items()):
             return None
         match metadata:
             case {"last_version": int(last), "last_event_id": str(last_id)} if 0 <= last <= self._head.version:
                 with suppress(UnsupportedState):
-                    return Snapshot(event.version, state_format.load(event.payload), int(last), last_id)
+                    return Snapshot(event.version, self._format.load(event.payload), int(last), last_id)
         return None
 
     async def _is_intact(self, call: Call, event: Event) -> bool:
@@ -170,13 +186,8 @@ class SnapshotCache:
             try:
                 yield call
             except SierraError as error:
-                self._warn_once(warning, error.code, error)
+                _warn_once(call, warning, self._stream, error.code, error)
             except UnsupportedState as error:
-                self._warn_once(warning, str(error), error)
+                _warn_once(call, warning, self._stream, str(error), error)
             except Exception as error:  # from an object of the application, so the message may quote its data
-                self._warn_once(warning, type(error).__name__, type(error).__name__)
-
-    def _warn_once(self, warning: str, cause: str, detail: object) -> None:
-        warned = self._call.snapshot_warnings
-        if len(warned) < _MAX_WARNINGS and warned.setdefault(warning + cause, marker := object()) is marker:
-            log.warning(warning, self._stream, detail)
+                _warn_once(call, warning, self._stream, type(error).__name__, type(error).__name__)

@@ -19,7 +19,8 @@ class EngineDatabase(ConnectionPool):
     """Borrows from the engine's pool."""
 
     def __init__(self, maker: Maker, pool: Pool, is_stopped: Callable[[], bool]) -> None:
-        super().__init__(EnginePool.of(maker.engine), pool, is_stopped)
+        engine_pool = EnginePool.of(maker.engine)
+        super().__init__(engine_pool, engine_pool, pool, is_stopped)
         self._maker = maker
 
     def alternatives(self, busy: Dialect) -> list[Alternative]:
@@ -40,7 +41,7 @@ class EngineDatabase(ConnectionPool):
         return dialect_on(self._maker, connection, self._pool, self._is_stopped)
 
     async def _release(self, dialect: Dialect) -> None:
-        await self._reservation.give_back(_checkout_of(dialect))
+        await self._reservation.give_back(self._pool, _checkout_of(dialect))
 
 
 class _ExtraConnection(Database):

@@ -3,11 +3,13 @@
 import importlib
 import math
 import threading
+import time
 from collections.abc import Callable
 from typing import Any
 from weakref import WeakValueDictionary
 
 from ._blocking import run
+from ._call import log
 from ._reservation import PoolTimeout
 
 sqlalchemy = importlib.import_module("sqlalchemy")
@@ -31,6 +33,7 @@ class Checkout:
         self.dbapi_connection = pooled.dbapi_connection
         self.driver_connection = pooled.driver_connection
         self.is_broken = False
+        self._is_used = False
         self._engine = engine
         self._pool = pool
         self._pooled = pooled
@@ -50,13 +53,26 @@ class Checkout:
         """Whether the connection must not be used again. `Engine.dispose` replaces the pool."""
         return self.is_broken or not self.is_valid or self._pool is not self._engine.pool
 
+    @property
+    def is_expired(self) -> bool:
+        """Whether the pool would reconnect at a checkout, because of `pool_recycle` or an invalidation."""
+        pool, record = self._pool, self._record
+        is_too_old = -1 < pool._recycle < time.time() - record.starttime
+        return bool(is_too_old or max(pool._invalidate_time, record._soft_invalidate_time) > record.starttime)
+
+    def reconnect(self) -> "Checkout":
+        """Replaces an expired connection, and keeps its place in the pool."""
+        self.is_broken = True
+        self._pooled.dbapi_connection = self._record.get_connection()
+        return Checkout(self._engine, self._pool, self._pooled)
+
     def connect(self, engine: Any) -> Any:
-        """Returns a Connection with the engine's options, after the events that a real checkout would cause."""
+        """Returns a Connection with the engine's options, after the events of a real return and checkout."""
         events = self._pool.dispatch
-        if events.checkout:
-            self.dbapi_connection.rollback()
-            events.checkin(self.dbapi_connection, self._record)
+        if events.checkout or (self._is_used and (events.reset or events.checkin)):
+            self._simulate_return()
             events.checkout(self.dbapi_connection, self._record, self._pooled)
+        self._is_used = True
         return sqlalchemy.Connection(engine, self._pooled)
 
     def reset(self) -> None:
@@ -69,9 +85,17 @@ class Checkout:
         if self.is_valid:
             await call(self._engine, self._pooled.invalidate if self.closed else self._pooled.close)
 
+    def _simulate_return(self) -> None:
+        try:
+            self.dbapi_connection.rollback()
+            self._pooled._reset(self._pool, transaction_was_reset=False, terminate_only=False, asyncio_safe=True)
+            self._pool.dispatch.checkin(self.dbapi_connection, self._record)
+        except Exception as error:  # the pool would also discard the connection
+            raise sqlalchemy.exc.DisconnectionError(f"cannot reset the connection: {error!r}") from error
+
 
 class EnginePool:
-    """Gives an engine the methods of a psycopg pool that `Reservation` needs."""
+    """Gives an engine the methods of a psycopg pool that `Reservation` needs, and is that pool's `Upkeep`."""
 
     def __init__(self, engine: Any) -> None:
         self._engine = engine
@@ -94,6 +118,18 @@ class EnginePool:
 
     async def putconn(self, checkout: Checkout) -> None:
         await checkout.close()
+
+    def is_due(self, connection: Checkout) -> bool:
+        """The listeners run in `Checkout.connect` instead, because they may depend on the borrower's context."""
+        return connection.is_expired
+
+    async def renew(self, connection: Checkout) -> Checkout:
+        try:
+            renewed: Checkout = await call(self._engine, connection.reconnect)
+        except Exception as error:
+            log.warning("cannot replace the expired connection of the read models: %s", error)
+            return connection
+        return renewed
 
     async def _take(self) -> Checkout:
         try:

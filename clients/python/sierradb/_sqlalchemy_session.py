@@ -63,6 +63,7 @@ class SqlAlchemySession(Session):
         for name in _coroutine_methods(self._argument.__class__):
             setattr(self._argument, name, self._awaits.tracked(getattr(self._argument, name)))
         with (
+            self._maker.in_scope(self._argument),
             _listening(self._orm, "before_commit", self._before_commit),
             _listening(self._bind, "before_cursor_execute", self._before_statement),
             _listening(self._bind, "after_cursor_execute", self._after_statement),

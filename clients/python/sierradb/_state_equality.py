@@ -7,6 +7,7 @@ from typing import Any
 
 # pydantic's own comparison also ignores which fields were set explicitly.
 _IGNORED_SLOTS = ("__dict__", "__weakref__", "__pydantic_fields_set__")
+_EXACT = frozenset((type(None), bool, int, str))  # equal values of these types are indistinguishable
 
 
 def difference(state: object, copy: object) -> str | None:
@@ -28,6 +29,8 @@ def _compare(value: Any, copy: Any, path: str, seen: set[int]) -> str | None:
     if [step for step, _ in parts] != [step for step, _ in copied_parts]:
         return f"the {name} in {path} gains or loses contents"
     for (step, part), (_, copied_part) in zip(parts, copied_parts, strict=True):
+        if type(part) in _EXACT and type(copied_part) is type(part) and part == copied_part:
+            continue
         if problem := _compare(part, copied_part, path + step, seen):
             return problem
     return None

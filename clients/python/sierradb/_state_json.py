@@ -13,6 +13,7 @@ from typing import Any, TypeAlias
 from uuid import UUID
 
 from ._json import Json
+from ._private_fields import require_public_fields
 from ._state_equality import difference
 
 _Decoder: TypeAlias = Callable[[Json], Any]
@@ -40,9 +41,10 @@ class StateFormat:
 
     def __init__(self, initial: object, evolve: Callable[..., object]) -> None:
         self._types = [*_declared_result(evolve), type(initial)]
+        require_public_fields(self._types, initial)
 
-    def dump(self, state: object) -> bytes:
-        """Returns JSON from which `load` restores exactly this state."""
+    def round_trip(self, state: object) -> tuple[bytes, Any]:
+        """Returns JSON from which `load` restores an equal state, and that restored state."""
         content = to_json(state)
         copy = self.load(content)
         try:
@@ -51,7 +53,7 @@ class StateFormat:
             raise _unsupported("cannot be compared with its copy", error) from error
         if problem:
             raise UnsupportedState(f"the state does not read back equal, because {problem}: {_ADVICE}")
-        return content
+        return content, copy
 
     def load(self, content: bytes) -> Any:
         try:

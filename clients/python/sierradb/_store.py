@@ -2,7 +2,7 @@
 
 import inspect
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Concatenate, ParamSpec, TypeVar, overload
 
 from redis import Redis
@@ -14,14 +14,17 @@ from ._blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
-from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
+from ._feed import ALL_EVENTS, Filter, Page, Start
 from ._fold import Evolve, Fold
+from ._follower import Follower
+from ._initial_state import Initial
 from ._json import Json
 from ._member import Handler, Member, WorkOptions, require_handler
-from ._projection import Projection, ProjectionHandler, ProjectOptions
+from ._page_handlers import ProjectionHandler
+from ._projection import Projection, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
-from ._reset import Reset
+from ._reset import Reset, ResetOptions
 from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import Transaction
@@ -62,24 +65,30 @@ class Store(BaseStore):
         """
         return run(_writes.append(self._new_call(), stream, (event, *more), expected))
 
-    def read(self, stream: str, *, after: int | None = None, last: int | None = None) -> list[Event]:
-        """Returns the remaining events of a stream, oldest first.
+    def read(
+        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+    ) -> list[Event]:
+        """Returns the events of a stream, oldest first.
 
         Args:
             after: Returns only the events after this version.
             last: Returns at most this many of the newest events.
+            allow_trimmed: Returns the remaining events instead of raising `TrimmedError`.
+
+        Raises:
+            TrimmedError: Requested events have expired.
         """
-        (events,) = run(_reads.read(self._new_call(), [Range.of(stream, after, last)]))
+        (events,) = run(_reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed))
         return events
 
-    def read_many(self, *streams: str) -> list[list[Event]]:
+    def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
-        return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams]))
+        return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed))
 
     def fold(
         self,
         stream: str,
-        initial: T,
+        initial: Initial[T],
         evolve: Evolve[T],
         *,
         snapshots: Snapshots | None = None,
@@ -88,10 +97,11 @@ class Store(BaseStore):
         """Returns the state after a stream's events, which are read page by page.
 
         Args:
-            initial: The state of an empty stream. Pass a new object if `evolve` changes its argument.
+            initial: Returns a new state for an empty stream. A number, a string or None needs no function.
             evolve: Returns the next state for a state and an event, and depends on nothing else. The function must
                 also accept erased events, whose name is `$erased`.
             snapshots: Caches the state in the stream `<stream>~`. A failure to do so is only a warning.
+                The result is then always the state as read back from JSON.
             allow_trimmed: Folds the remaining events instead of raising `TrimmedError`.
 
         Raises:
@@ -121,7 +131,7 @@ class Store(BaseStore):
         /,
         *,
         key: str | None,
-        fingerprint: str | bytes | None = None,
+        fingerprint: str | bytes | None,
         metadata: object = None,
     ) -> Outcome[Json]: ...
 
@@ -139,7 +149,7 @@ class Store(BaseStore):
         Args:
             key: The stream for this request's receipt, with the tag of the decision's streams. A repeated request
                 gets the first outcome and stores nothing. The first request also gets the result in its JSON form.
-            fingerprint: The content of the request, which a repetition must match.
+            fingerprint: Required with a key: the content of the request, which a repetition must match.
             metadata: The metadata of each event that has none.
 
         Raises:
@@ -169,15 +179,22 @@ class Store(BaseStore):
         *,
         name: str | None = None,
         start: Start = "start",
+        allow_expired: bool = False,
         stop: threading.Event | None = None,
     ) -> Iterator[Page]:
         """Yields the pages after a token until `stop` is set. An idle store yields empty pages.
 
         With a `name`, the server reports the consumer's lag in its metrics and its console.
         An empty token begins at `start`: "start", "latest" or a time.
+
+        Raises:
+            ExpiredError: Events under the filter's prefixes have expired, and `allow_expired` is not set.
         """
-        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop), start)
-        while page := run(follower.poll()):
+        follower = Follower(
+            self._pool, filter, self._stop_condition(stop), name=name, start=start, allow_expired=allow_expired
+        )
+        while page := run(follower.poll(token)):
+            token = page.token
             yield page
 
     def project(
@@ -185,13 +202,12 @@ class Store(BaseStore):
         name: str,
         db: Db,
         handler: ProjectionHandler,
-        filter: Filter = ALL_EVENTS,
+        filter: Filter,
         *,
+        tables: Sequence[str],
         on_deletion: ProjectionHandler | None = None,
         allow_expired: bool = False,
         until_caught_up: bool = False,
-        schema: str | None = None,
-        create_table: bool = True,
         stop: threading.Event | None = None,
     ) -> None:
         """Applies each event exactly once to a SQL read model, until `stop` is set. Any number of instances can run.
@@ -199,53 +215,68 @@ class Store(BaseStore):
         Args:
             name: Identifies the checkpoint in the table `sierradb_read_models`, and the lag in the server's metrics.
             db: A connection of sqlite3 or psycopg, a pool of psycopg, a function that opens a connection, or a
-                sessionmaker of SQLAlchemy, in which case the handlers receive a session.
+                sessionmaker or scoped session of SQLAlchemy, in which case the handlers receive a session.
             handler: Receives a connection inside the page's transaction, and an event of the application.
                 A page can be rolled back and repeated, so the handler must have no other effects.
+            filter: Must list the names of the events that the handler applies.
+            tables: The tables that only this read model changes. Their common schema also holds the checkpoint.
             on_deletion: Like `handler`, for the tombstones `StreamErased` and `StreamTrimmed`. Part of the filter.
-            allow_expired: Skips expired events instead of raising `ExpiredError`.
+                With this handler, erased events are skipped.
+            allow_expired: Skips expired and erased events instead of raising `ExpiredError`.
             until_caught_up: Returns once the read model has reached the end of the feed.
-            schema: The schema of the checkpoint table, or an attached database of SQLite. By default, the database
-                resolves the table's name once.
-            create_table: Whether to create a missing checkpoint table at the start. Pass False if migrations manage
-                the database, so that a dropped table cannot make the read model apply all events again.
 
         Raises:
-            ProjectionError: A handler has failed and its page is rolled back, or the checkpoint table is missing.
+            ProjectionError: A handler has failed and its page is rolled back, or the tables and checkpoint disagree.
+            MissedEventsError: The read model has already passed events that the filter adds.
             SupersededError: With `until_caught_up`, the checkpoint has a higher filter version. Otherwise the call
                 then only waits for its stop.
-            ExpiredError: Events under the filter's prefixes have expired before the read model has passed them.
+            ExpiredError: Events under the filter's prefixes have expired, or selected events are erased, before the
+                read model has passed them.
             DivergedError: A restore has removed events that the read model has passed.
         """
-        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up, schema, create_table)
+        options = ProjectOptions(handler, filter, tables, on_deletion, allow_expired, until_caught_up)
         run(Projection(self._pool, name, db, options, self._stop_condition(stop)).run())
 
     def wait_for(
-        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, schema: str | None = None
+        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, tables: Sequence[str] | None = None
     ) -> None:
         """Waits until a read model shows a decision, whichever process runs `project`.
 
         If the decision has appended nothing, waits for the events that the decision has read.
+        Pass `tables`, as for `project`, if the search path does not lead to the read model.
 
         Raises:
             DivergedError: A restore has removed events that the read model has passed.
             ReadModelTimeoutError: The read model has not passed the decision's events within `timeout` seconds.
         """
-        run(ReadModelWait(self._pool, name, db, outcome, timeout, schema).run())
+        run(ReadModelWait(self._pool, name, db, outcome, timeout, tables).run())
 
-    def reset(self, name: str, db: Db, clear: Callable[[Db], object], *, schema: str | None = None) -> None:
+    def reset(
+        self,
+        name: str,
+        db: Db,
+        clear: Callable[[Db], object],
+        *,
+        tables: Sequence[str] | None = None,
+        filter: Filter | None = None,
+        allow_expired: bool = False,
+    ) -> None:
         """Empties a read model and rewinds its checkpoint, in one transaction. Running instances then start again.
 
         Args:
             clear: Receives a connection inside the transaction, and deletes the read model's rows. Like a handler,
                 the function cannot commit, and can run more than once.
-            schema: The schema of the checkpoint table, as for `project`.
+            tables: As for `project`. The default is the tables that the checkpoint records.
+            filter: Replaces the filter that the checkpoint records. With `tables`, a lost checkpoint is created.
+            allow_expired: Clears the read model even if events that it needs have expired or are erased.
 
         Raises:
+            ExpiredError: The read model cannot be rebuilt completely. Nothing has changed.
+            SupersededError: The checkpoint has a higher version than `filter`. Nothing has changed.
             ProjectionError: The checkpoint does not exist, or `clear` has failed. Nothing has changed.
             RetryTimeoutError: The database was busy or unavailable for the store's timeout.
         """
-        run(Reset(self._pool, name, db, clear, schema).run(self._timeout))
+        run(Reset(self._pool, name, db, ResetOptions(clear, tables, filter, allow_expired), self._timeout).run())
 
     def work(
         self,
@@ -259,6 +290,7 @@ class Store(BaseStore):
         timeout: float | None = None,
         concurrency: int = 1,
         grace: float = 10,
+        allow_expired: bool = False,
         stop: threading.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, until `stop` is set.
@@ -273,9 +305,13 @@ class Store(BaseStore):
                 See `time_left`.
             concurrency: The number of threads that handle different streams. With 1, that is the calling thread.
             grace: The seconds for which running handlers can continue after a stop. See `time_left`.
+            allow_expired: Skips expired events instead of raising `ExpiredError`.
+
+        Raises:
+            ExpiredError: Events under the filter's prefixes have expired before the group has handled them.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError(NEEDS_ASYNC_STORE)
-        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace)
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace, allow_expired)
         member = Member(self._pool, group, name, options, self._stop_condition(stop))
         run(Worker(self._pool, member, require_handler(handler)).run())

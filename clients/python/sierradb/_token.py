@@ -22,9 +22,8 @@ def version_of(token: str) -> int:
         raise SierraError(_MALFORMED) from error
 
 
-def rewound(token: str) -> str:
-    """Returns what a checkpoint stores before the first event, with the filter version of the token."""
-    version = version_of(token)
+def start_token(version: int) -> str:
+    """Returns what a checkpoint stores before the first event."""
     return f".{version}" if version else ""
 
 

@@ -1,5 +1,6 @@
 """The tracing of a store, which imports OpenTelemetry only on request."""
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 
 from ._events import Event
@@ -14,8 +15,16 @@ class Tracing:
         """Returns the metadata for the events of the current call."""
         return {}
 
-    def handling(self, name: str, event: Event) -> AbstractContextManager[None]:
-        """Surrounds a handler of the read model or the group `name`."""
+    def event_span(self, group: str, event: Event) -> AbstractContextManager[None]:
+        """Surrounds the handler of a worker."""
+        return _NO_SPAN
+
+    def page_span(self, read_model: str, events: Sequence[Event]) -> AbstractContextManager[None]:
+        """Surrounds the handlers and the commit of a page."""
+        return _NO_SPAN
+
+    def caused_by(self, event: Event) -> AbstractContextManager[None]:
+        """Makes the events that the code inside appends continue the event's correlation."""
         return _NO_SPAN
 
 

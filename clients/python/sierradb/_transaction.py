@@ -11,6 +11,7 @@ from ._blocking import resolve, run
 from ._errors import SierraError
 from ._events import Event, NewEvent
 from ._fold import Evolve, Fold
+from ._initial_state import Initial
 from ._reads import Range
 from ._snapshots import Snapshots
 
@@ -69,7 +70,7 @@ class Transaction(_BaseTransaction):
     def fold(
         self,
         stream: str,
-        initial: T,
+        initial: Initial[T],
         evolve: Evolve[T],
         *,
         snapshots: Snapshots | None = None,
@@ -100,7 +101,7 @@ class AsyncTransaction(_BaseTransaction):
     def fold(
         self,
         stream: str,
-        initial: T,
+        initial: Initial[T],
         evolve: Evolve[T],
         *,
         snapshots: Snapshots | None = None,

@@ -1,8 +1,9 @@
 """Stores for tests, which keep their events in memory and need no server."""
 
 import asyncio
+import os
 from collections.abc import Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from typing import NoReturn
 
 from ._async_store import AsyncStore
@@ -14,6 +15,7 @@ from ._errors import SierraError
 from ._memory_server import MemoryServer
 from ._pool import AsyncPool, BlockingPool, Pool
 from ._protocol import Command, Reply
+from ._signal import CrossLoopSignal, Signal
 from ._store import Store
 
 __all__ = ["AsyncMemoryStore", "MemoryStore"]
@@ -42,12 +44,23 @@ class _MemoryConnection(Connection):
 
 
 class _MemoryPool(Pool):
+    """Has no slots and keeps no connections, so that nothing ties the pool to an event loop."""
+
     def __init__(self, server: MemoryServer) -> None:
         super().__init__([Endpoint(object, {"path": "memory"})])
         self._server = server
 
-    def _create(self, endpoint: Endpoint, timeout: float) -> Connection:
+    async def acquire(self, node: int, deadline: Deadline) -> Connection:
         return _MemoryConnection(self._server, is_async=self.is_async)
+
+    async def release(self, node: int, connection: Connection) -> None:
+        return
+
+    async def take_slot(self, timeout: float) -> bool:
+        return True
+
+    def return_slot(self) -> None:
+        return
 
 
 class _BlockingMemoryPool(_MemoryPool, BlockingPool):
@@ -55,13 +68,30 @@ class _BlockingMemoryPool(_MemoryPool, BlockingPool):
 
 
 class _AsyncMemoryPool(_MemoryPool, AsyncPool):
-    pass
+    def __init__(self, server: MemoryServer) -> None:
+        super().__init__(server)
+        self.adopt()
+
+    def new_signal(self) -> Signal:
+        return CrossLoopSignal()
+
+    def _current_owner(self) -> object:
+        return os.getpid()
+
+
+def _real_time() -> datetime:
+    return datetime.now(timezone.utc)
 
 
 class _InMemory(BaseStore):
-    def __init__(self, *, timeout: float = 30, tracing: bool = False) -> None:
-        """Creates an empty store. Its clock starts at the current time, and moves only in `advance`."""
-        self._server = MemoryServer()
+    def __init__(self, *, frozen: bool = False, timeout: float = 30, tracing: bool = False) -> None:
+        """Creates an empty store, whose clock is the real time plus all advances.
+
+        Args:
+            frozen: Stops the clock at the current time, so that it moves only in `advance`.
+        """
+        created_at = _real_time()
+        self._server = MemoryServer((lambda: created_at) if frozen else _real_time)
         BaseStore.__init__(self, [], timeout, tracing)
 
     @classmethod
@@ -93,4 +123,4 @@ class MemoryStore(_InMemory, Store):
 
 
 class AsyncMemoryStore(_InMemory, AsyncStore):
-    """`MemoryStore` for asyncio. `advance` is not awaited."""
+    """`MemoryStore` for asyncio, which any thread and event loop can use. `advance` is not awaited."""
