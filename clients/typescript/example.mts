@@ -34,15 +34,14 @@ class HttpError extends Error {
 
 let isStopped = false;
 
-// Raise the version in each release that changes `evolve`.
+// Raise the version in each release that changes `evolve`, the filter or the tables.
 const balancesVersion = 1;
-const filter = { prefixes: ["account:"], filterVersion: balancesVersion };
-const snapshots = { every: 1000, version: balancesVersion };
+const names = ["Deposited", "Withdrawn"];
+const filter = { prefixes: ["account:"], names, filterVersion: balancesVersion };
+const snapshots = { name: "account", every: 1000, version: balancesVersion };
 
-// Runs only without the table `balances`. A new checkpoint beside old balances would double them.
-const CREATE_TABLES = `
-  CREATE TABLE balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL);
-  CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL);`;
+const CREATE_TABLE =
+  "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)";
 const REJECT_READ_ONLY = `DO $$ BEGIN
   IF current_setting('transaction_read_only') = 'on' THEN RAISE read_only_sql_transaction; END IF;
 END $$`;
@@ -61,7 +60,7 @@ function evolve(balance: number, event: Movement | Event<Movement>): number {
   return balance;
 }
 
-const NEW_ACCOUNT: Account = { balance: 0, version: -1 };
+const newAccount = (): Account => ({ balance: 0, version: -1 });
 
 function evolveAccount({ balance }: Account, event: Event<Movement>): Account {
   return { balance: evolve(balance, event), version: Number(event.version) };
@@ -76,7 +75,7 @@ export function move(
 ) {
   return store.execute(
     async (tx) => {
-      const account = await tx.fold(streamOf(id), NEW_ACCOUNT, evolveAccount, { snapshots });
+      const account = await tx.fold(streamOf(id), newAccount, evolveAccount, { snapshots });
       if (etag && etag !== `"${account.version}"`) throw new HttpError(412, "stale ETag");
       const balance = evolve(account.balance, movement);
       if (balance < 0) throw new HttpError(409, "insufficient funds");
@@ -88,7 +87,7 @@ export function move(
 }
 
 export async function show(store: Store<Movement>, id: string): Promise<Answer> {
-  const account = await store.fold(streamOf(id), NEW_ACCOUNT, evolveAccount, { snapshots });
+  const account = await store.fold(streamOf(id), newAccount, evolveAccount, { snapshots });
   return { status: 200, body: { balance: account.balance }, version: BigInt(account.version) };
 }
 
@@ -105,24 +104,24 @@ async function inPostgres(store: Store<Movement>, databaseUrl: string) {
   const pool = new Pool(config);
   pool.on("error", (error) => console.error(`lost a database connection: ${error}`));
 
-  async function createTables(): Promise<boolean> {
+  async function createTable(): Promise<boolean> {
     try {
-      // Without the lock, instances that start together could fail to create the tables.
+      // Without the lock, instances that start together could fail to create the table.
       await pool.query(`SELECT pg_advisory_xact_lock(1);
-        DO $$ BEGIN IF to_regclass('balances') IS NULL THEN ${CREATE_TABLES} END IF; END $$`);
+        DO $$ BEGIN IF to_regclass('balances') IS NULL THEN ${CREATE_TABLE}; END IF; END $$`);
       return true;
     } catch (error) {
-      console.error("cannot create the tables yet:", error);
+      console.error("cannot create the table yet:", error);
       return false;
     }
   }
 
   async function project(): Promise<void> {
-    while (!isStopped && !(await createTables())) await sleep(1000);
+    while (!isStopped && !(await createTable())) await sleep(1000);
     if (isStopped) return;
     await store.project("balances", pool, {
       filter,
-      createTable: false,
+      tables: ["balances"],
       handler: (db, event) => db.query(ADD_TO_BALANCE, [idOf(event.stream), evolve(0, event)]),
     });
   }
@@ -136,16 +135,13 @@ async function inPostgres(store: Store<Movement>, databaseUrl: string) {
 async function inSqlite(store: Store<Movement>, databaseUrl: string) {
   const { DatabaseSync } = await import("node:sqlite");
   const db = new DatabaseSync(databaseUrl, { timeout: 5000 });
-  db.exec("BEGIN IMMEDIATE");
-  const hasTables = db.prepare("SELECT 1 FROM sqlite_master WHERE name = 'balances'").get();
-  if (!hasTables) db.exec(CREATE_TABLES);
-  db.exec("COMMIT");
+  db.exec(CREATE_TABLE);
   const add = db.prepare(ADD_TO_BALANCE);
 
   async function project(): Promise<void> {
     await store.project("balances", db, {
       filter,
-      createTable: false,
+      tables: ["balances"],
       handler: (_, event) => add.run({ $1: idOf(event.stream), $2: evolve(0, event) }),
     });
   }

@@ -33,8 +33,9 @@ console.log(await store.decide((tx) => pay(tx, "order-17")));
 const db = new DatabaseSync(":memory:");
 db.exec("CREATE TABLE orders (id TEXT PRIMARY KEY, status TEXT)");
 const filter = { prefixes: ["order-"], names: ["OrderPlaced", "OrderPaid"] };
-await store.project("orders", db, { handler: saveStatus, filter, untilCaughtUp: true });
+const tables = ["orders"];
+await store.project("orders", db, { handler: saveStatus, filter, tables, untilCaughtUp: true });
 console.log(JSON.stringify(db.prepare("SELECT * FROM orders").all()));
 
 // Work: handle each payment at least once, until you press Ctrl-C.
-await store.work("emails", sendEmail, { names: ["OrderPaid"] });
+await store.work("emails", sendEmail, { prefixes: ["order-"], names: ["OrderPaid"] });

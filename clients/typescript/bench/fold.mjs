@@ -17,7 +17,7 @@ const fill = (stream, count) => store.append(stream, Array(count).fill(ADDED));
 
 function decide() {
   return store.decide(async (tx) => {
-    await tx.fold(long, 0, evolve, { snapshots: { every: EVERY } });
+    await tx.fold(long, 0, evolve, { snapshots: { name: "quantity", every: EVERY } });
     tx.append(long, ADDED);
   });
 }

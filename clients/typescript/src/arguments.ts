@@ -10,6 +10,13 @@ export function checkCount(name: string, value: number | undefined): void {
   }
 }
 
+/** Checks an optional flag. The text "false" would otherwise set it. */
+export function checkFlag(name: string, value: unknown): void {
+  if (value !== undefined && typeof value !== "boolean") {
+    throw new TypeError(`${name} must be true or false`);
+  }
+}
+
 /** Checks an optional timeout. */
 export function checkTimeout(name: string, ms: number | undefined, minMs = 1): void {
   if (ms !== undefined && !(ms >= minMs && ms <= MAX_TIMER_MS)) {

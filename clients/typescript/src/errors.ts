@@ -18,7 +18,7 @@ export class WrongVersionError extends SierraError {
 /** The store no longer has the events that a token has passed. Rebuild from an empty token. */
 export class DivergedError extends SierraError {}
 
-/** A decision has read a range of a stream that lacks some of its events. */
+/** The requested range of a stream lacks some of its events. */
 export class TrimmedError extends SierraError {}
 
 /** Nothing was stored, because the server's disk is full or cannot be written. */
@@ -38,22 +38,25 @@ export class RetryTimeoutError extends SierraError {
   }
 }
 
-/** The handler of a read model has failed with `cause`, and the event's page is rolled back. */
+/**
+ * A read model's tables do not fit its checkpoint, or its handler has failed with `cause`. The page
+ * is rolled back.
+ */
 export class ProjectionError extends SierraError {
-  constructor(
-    readModel: string,
-    readonly event: Event,
-    cause: unknown,
-  ) {
-    const subject = `${event.name}, version ${event.version} of ${event.stream}`;
-    super(`PROJECTION the read model ${readModel} cannot apply ${subject}: ${describe(cause)}`, {
-      cause,
-    });
+  /** The event of the handler that has failed. */
+  readonly event?: Event;
+
+  constructor(message: string, options?: ErrorOptions & { event?: Event }) {
+    super(message, options);
+    this.event = options?.event;
   }
 }
 
-/** Events that a read model may need have expired or were lost. */
+/** Events that a consumer may need have expired or were lost, or were erased before a read model applied them. */
 export class ExpiredError extends SierraError {}
+
+/** A new filter adds events that the read model has already passed. The old filter stays stored. */
+export class MissedEventsError extends SierraError {}
 
 /** An instance with a higher filter version has taken over the read model. */
 export class SupersededError extends SierraError {}

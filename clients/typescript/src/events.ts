@@ -1,7 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import { isUint8Array } from "node:util/types";
+import { checkCount } from "./arguments.js";
 import { parse, type Parser, STORE_PROPERTIES, stringify } from "./json.js";
+import { eventVersionOf, type TraceMetadata, withEventVersion, withTrace } from "./metadata.js";
 import type { Command } from "./protocol.js";
 
 /** An event to store. `data` and `metadata` are stored as JSON, unless they are bytes. */
@@ -11,6 +13,8 @@ export interface NewEvent {
   metadata?: unknown;
   /** A UUID. By default, the client generates one. */
   id?: string;
+  /** The version of the payload's schema. The default is 1. A higher one is added to the metadata. */
+  eventVersion?: number;
 }
 
 /** A stored event. `data` is the payload, parsed on first use. Check `name` to narrow its type. */
@@ -28,15 +32,12 @@ type Envelope = {
   metadata: Buffer;
   /** The metadata, parsed on first use. */
   readonly meta?: unknown;
+  /** The version of the payload's schema, as the metadata states it. The default is 1. */
+  readonly eventVersion: number;
   time: Date;
   partition: number;
   sequence: bigint;
 };
-
-/** The entries that tracing adds to an event's metadata. */
-export type TraceMetadata = Partial<
-  Record<"traceparent" | "correlation_id" | "causation_id", string>
->;
 
 /** What one call adds to its events. */
 export interface EventDefaults {
@@ -45,7 +46,7 @@ export interface EventDefaults {
   readonly trace?: TraceMetadata;
 }
 
-/** An event in a reply. Only the feed includes the stream. */
+/** An event in a reply. Only the feed includes the stream, and only read models the last field. */
 export type Row = [
   version: number,
   name: Buffer,
@@ -56,6 +57,7 @@ export type Row = [
   partition: number,
   sequence: number,
   stream?: Buffer,
+  formerName?: Buffer | null,
 ];
 
 const COLUMNS = [
@@ -70,6 +72,15 @@ const COLUMNS = [
 ];
 export const SCAN_FIELDS = ["FIELDS", `${COLUMNS.length}`, ...COLUMNS];
 export const FEED_FIELDS = ["FIELDS", `${COLUMNS.length + 1}`, ...COLUMNS, "stream_id"];
+export const READ_MODEL_FIELDS = [
+  "FIELDS",
+  `${COLUMNS.length + 2}`,
+  ...COLUMNS,
+  "stream_id",
+  "erased",
+];
+
+export const ERASED_NAME = "$erased";
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -81,26 +92,18 @@ export function newEventId(): string {
 
 /** Returns the arguments of an event, with an id that makes its retries idempotent. */
 export function encodeEvent(event: NewEvent, defaults: EventDefaults = {}): Command {
-  const { name, data, metadata = defaults.metadata, id } = event;
+  const { name, data, metadata = defaults.metadata, id, eventVersion = 1 } = event;
   if (name === undefined) throw new TypeError("an event must be an object with a name");
+  checkCount("eventVersion", eventVersion);
   const words: Command = [String(name), "EVENT_ID", String(id ?? newEventId())];
   if (data !== undefined) words.push("PAYLOAD", encodeValue(data));
   // The caller may repeat an event with an id in another trace, and the server compares the bytes.
   const trace = id === undefined || id === null ? defaults.trace : undefined;
   const encoded = metadata === undefined ? undefined : encodeValue(metadata);
   const traced = trace ? withTrace(encoded ?? "{}", trace) : encoded;
-  if (traced !== undefined) words.push("METADATA", traced);
+  const versioned = eventVersion > 1 ? withEventVersion(traced ?? "{}", eventVersion) : traced;
+  if (versioned !== undefined) words.push("METADATA", versioned);
   return words;
-}
-
-/** Adds the entries that a JSON object lacks. Keeps the object's text, and thus its numbers. */
-function withTrace(metadata: string | Buffer, trace: TraceMetadata): string | Buffer {
-  if (typeof metadata !== "string" || !metadata.startsWith("{")) return metadata;
-  const own = JSON.parse(metadata) as object;
-  const missing = Object.entries(trace).filter(([key]) => !Object.hasOwn(own, key));
-  const objects = [metadata, JSON.stringify(Object.fromEntries(missing))];
-  const members = objects.map((json) => json.slice(1, -1)).filter(Boolean);
-  return `{${members.join(",")}}`;
 }
 
 function encodeValue(value: unknown): string | Buffer {
@@ -114,6 +117,11 @@ export function decodeEvents<E extends NewEvent>(
   stream?: string,
 ): Event<E>[] {
   return rows.map((row) => new StoredEvent(row, parser, stream) as Envelope as Event<E>);
+}
+
+/** Returns the name that an erased event had, if the reply includes it. */
+export function formerNameOf(event: Event): string | undefined {
+  return event instanceof StoredEvent ? event[CACHE].formerName?.toString() : undefined;
 }
 
 /** Parses payloads before their first use, up to the first that is not JSON. */
@@ -148,10 +156,16 @@ class StoredEvent implements Envelope {
   partition: number;
   sequence: bigint;
 
-  declare readonly [CACHE]: { parser: Parser; data?: unknown; meta?: unknown };
+  declare readonly [CACHE]: {
+    parser: Parser;
+    formerName?: Buffer | null;
+    data?: unknown;
+    meta?: unknown;
+  };
 
   constructor(row: Row, parser: Parser, scannedStream?: string) {
-    const [version, name, payload, metadata, id, millis, partition, sequence, stream] = row;
+    const [version, name, payload, metadata, id, millis, partition, sequence, stream, formerName] =
+      row;
     this.id = id.toString();
     this.stream = scannedStream ?? String(stream);
     this.name = name.toString();
@@ -161,7 +175,7 @@ class StoredEvent implements Envelope {
     this.version = BigInt(version);
     this.partition = partition;
     this.sequence = BigInt(sequence);
-    Object.defineProperty(this, CACHE, { value: { parser }, writable: true });
+    Object.defineProperty(this, CACHE, { value: { parser, formerName }, writable: true });
     Object.defineProperty(this, "data", DATA_PROPERTY);
   }
 
@@ -172,6 +186,10 @@ class StoredEvent implements Envelope {
 
   set meta(value: unknown) {
     this[CACHE].meta = value;
+  }
+
+  get eventVersion(): number {
+    return eventVersionOf(this.metadata);
   }
 
   get [STORE_PROPERTIES](): true {

@@ -5,14 +5,17 @@ import { RetryTimeoutError } from "./errors.js";
 import { decodeEvents, type Event, FEED_FIELDS, type NewEvent, type Row } from "./events.js";
 import type { Parser } from "./json.js";
 import { type Command, field, type Reply } from "./protocol.js";
-import { onAbort } from "./signals.js";
 import type { Link } from "./transport.js";
 
 const BLOCK_MS = 500;
 
+export function blockArguments(blockMs = BLOCK_MS): Command {
+  return ["BLOCK", `${blockMs}`];
+}
+
 /** Returns the arguments of a poll that waits for events. */
-export function awaitEvents(blockMs = BLOCK_MS): Command {
-  return ["BLOCK", `${blockMs}`, ...FEED_FIELDS];
+export function awaitEvents(blockMs?: number): Command {
+  return [...blockArguments(blockMs), ...FEED_FIELDS];
 }
 
 export type Start = "start" | "latest" | Date;
@@ -20,13 +23,15 @@ export type Start = "start" | "latest" | Date;
 /** Selects events of the feed. An event must match one prefix and one name. */
 export interface FeedOptions {
   /** The prefixes of the stream ids. */
-  prefixes?: string[];
+  prefixes?: readonly string[];
   /** The event names. */
-  names?: string[];
+  names?: readonly string[];
   /** Adds the tombstones of erased and trimmed streams. */
   erasures?: boolean;
   /** Raise this number when you change the filter of a token or group. */
   filterVersion?: number;
+  /** Skips expired events of the selected streams, instead of throwing `ExpiredError`. */
+  allowExpired?: boolean;
   /** Stops the consumer, which then returns normally. */
   signal?: AbortSignal;
 }
@@ -45,7 +50,7 @@ export interface Page<E extends NewEvent = NewEvent> {
   token: string;
   /** Whether the page reaches the end of the feed. */
   caughtUp: boolean;
-  /** Whether the page skips trimmed or lost events. */
+  /** Whether the page skips expired or lost events. Without `allowExpired`, only unrelated ones. */
   expired: boolean;
 }
 
@@ -117,27 +122,5 @@ export class Poller<E extends NewEvent> {
 
   disconnect(): void {
     this.channel.disconnect();
-  }
-}
-
-export async function* followFeed<E extends NewEvent>(
-  poller: Poller<E>,
-  token: string,
-  options: FollowOptions,
-  stop: AbortSignal,
-): AsyncGenerator<Page<E>, void> {
-  const words = followArguments(options);
-  // The consumer may never resume this generator.
-  const unsubscribe = onAbort(stop, () => poller.disconnect());
-  try {
-    for (;;) {
-      const page = await poller.pollAfter(token, words, stop);
-      if (!page) return;
-      token = page.token;
-      yield page;
-    }
-  } finally {
-    unsubscribe();
-    poller.disconnect();
   }
 }

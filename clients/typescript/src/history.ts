@@ -1,5 +1,6 @@
 import { checkCount } from "./arguments.js";
 import type { Call } from "./call.js";
+import { TrimmedError } from "./errors.js";
 import { type Row, SCAN_FIELDS } from "./events.js";
 import { type Command, EMPTY, field, versionOf } from "./protocol.js";
 
@@ -11,6 +12,11 @@ export interface Range {
   after?: bigint;
   /** Only this many of the newest events. */
   last?: number;
+}
+
+export interface TrimOptions {
+  /** Uses the remaining events of a trimmed stream, instead of throwing `TrimmedError`. */
+  allowTrimmed?: boolean;
 }
 
 /** The state of a stream on which a write depends. */
@@ -76,6 +82,18 @@ export async function readHistory(
     if (!scan.hasMore) await call.awaitReplica();
     scan = await scanAfter(call, stream, position);
   }
+}
+
+/** Throws if a range of a stream lacks events, unless the application allows that. */
+export function checkComplete(
+  stream: string,
+  { isComplete }: { isComplete: boolean },
+  { allowTrimmed }: TrimOptions,
+): void {
+  if (isComplete || allowTrimmed) return;
+  throw new TrimmedError(
+    `TRIMMED ${stream} lacks events: pass allowTrimmed: true to continue without them`,
+  );
 }
 
 /** Returns the current versions of streams, in one round trip. */

@@ -6,6 +6,7 @@ export {
   DivergedError,
   ExpiredError,
   KeyReusedError,
+  MissedEventsError,
   ProjectionError,
   ReadModelTimeoutError,
   RetryTimeoutError,
@@ -16,15 +17,15 @@ export {
 } from "./errors.js";
 export type { Event, NewEvent } from "./events.js";
 export type { FeedOptions, FollowOptions, Page } from "./feed.js";
-export type { Evolve, TransactionFoldOptions } from "./fold.js";
+export type { Evolve, Initial, TransactionFoldOptions } from "./fold.js";
 export type { Parser, Stored } from "./json.js";
-export { MemoryStore } from "./memory/store.js";
+export { MemoryStore, type MemoryStoreOptions } from "./memory/store.js";
 export type { Database } from "./projection/database.js";
 export type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
 export type { ProjectOptions } from "./projection/projection.js";
 export type { ResetOptions } from "./projection/reset.js";
 export type { Deletion, Filter } from "./projection/selection.js";
-export type { SqliteDatabase } from "./projection/sqlite.js";
+export type { SqliteDatabase } from "./projection/sqlite-driver.js";
 export type { WaitOptions, WaitTarget } from "./projection/wait.js";
 export { Delay, Park } from "./rejections.js";
 export type { SnapshotOptions } from "./snapshots.js";

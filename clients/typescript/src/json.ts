@@ -79,10 +79,18 @@ function hasHiddenContents(value: object): boolean {
   return Object.keys(value).length === 0 && !types.isBoxedPrimitive(value);
 }
 
-/** Only the source of a class reveals its private fields. */
 function hasOnlyPrivateFields(value: object): boolean {
+  return isClassInstance(value) && Object.keys(value).length === 0 && hasPrivateFields(value);
+}
+
+function isClassInstance(value: object): boolean {
+  return value.constructor !== Object && !Array.isArray(value);
+}
+
+/** Only the source of a class reveals its private fields. */
+export function hasPrivateFields(value: object): boolean {
+  if (!isClassInstance(value)) return false;
   let type: unknown = value.constructor;
-  if (type === Object || Array.isArray(value) || Object.keys(value).length > 0) return false;
   for (; typeof type === "function"; type = Object.getPrototypeOf(type)) {
     if (PRIVATE_FIELD.test(Function.prototype.toString.call(type))) return true;
   }
@@ -102,6 +110,7 @@ export function parse(json: string, convert: (digits: string) => unknown = BigIn
 
 /** Returns the properties of a JSON object, and no properties for any other bytes. */
 export function parseObject(bytes: Buffer | null): Record<string, unknown> {
+  if (!bytes?.length) return {}; // an exception is slow
   try {
     const value: unknown = JSON.parse(String(bytes));
     return typeof value === "object" ? { ...value } : {};

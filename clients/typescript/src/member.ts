@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
+import { ExpiredError, hasCode } from "./errors.js";
 import {
   awaitEvents,
   type FeedOptions,
@@ -7,7 +8,7 @@ import {
   type Start,
   startArguments,
 } from "./feed.js";
-import type { Command, Reply } from "./protocol.js";
+import { type Command, field, type Reply } from "./protocol.js";
 import { type Rejection, rejectionArguments } from "./rejections.js";
 import type { Link } from "./transport.js";
 
@@ -42,6 +43,9 @@ export class Member {
   private readonly name: string;
   private readonly selection: Command;
   private readonly maxDeliveries?: number;
+  private readonly allowsGaps: boolean;
+  /** The connections to nodes that lack the option COMPLETE. */
+  private readonly olderNodes = new WeakSet<Link>();
 
   constructor(
     private readonly group: string,
@@ -50,6 +54,7 @@ export class Member {
     this.name = String(options.name ?? uniqueName());
     this.selection = [...startArguments(options.start), ...filterArguments(options)];
     this.maxDeliveries = options.maxDeliveries;
+    this.allowsGaps = options.allowExpired ?? false;
   }
 
   poll(
@@ -60,7 +65,9 @@ export class Member {
   ): Promise<Reply[]> {
     const words = holds.flatMap(({ partition, stream }) => ["HOLD", `${partition}`, stream]);
     const waiting = awaitEvents(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
-    return this.send(connection, [...words, "COUNT", `${count}`, ...waiting], settlement);
+    const action = [...words, "COUNT", `${count}`, ...waiting];
+    if (this.allowsGaps) return this.send(connection, action, settlement);
+    return this.pollCompletely(connection, action, settlement);
   }
 
   leave(connection: Link, settlement?: Settlement): Promise<Reply[]> {
@@ -71,6 +78,33 @@ export class Member {
   async extend(connection: Link, ms: number): Promise<boolean> {
     const [reply] = await connection.send([["EGROUP", this.group, "EXTEND", this.name, `${ms}`]]);
     return Boolean(reply);
+  }
+
+  /** Lets the node fail before a gap. An older node only flags the page, also for unrelated streams. */
+  private async pollCompletely(
+    connection: Link,
+    action: Command,
+    settlement?: Settlement,
+  ): Promise<Reply[]> {
+    try {
+      if (!this.olderNodes.has(connection)) {
+        return await this.send(connection, [...action, "COMPLETE"], settlement);
+      }
+    } catch (error) {
+      if (hasCode(error, "EXPIRED")) throw expired(this.group, error);
+      if (!hasCode(error, "INVALIDARG") || !error.message.endsWith("but got 'COMPLETE'"))
+        throw error;
+      this.olderNodes.add(connection);
+    }
+    const replies = await this.send(connection, action, settlement);
+    if (field(replies[0], "expired")) {
+      console.warn(
+        "sierradb: the group %j has skipped expired events, which may belong to its streams. " +
+          "With SierraDB 0.11.0 or later, the worker stops before such events",
+        this.group,
+      );
+    }
+    return replies;
   }
 
   private send(connection: Link, action: Command, settlement?: Settlement): Promise<Reply[]> {
@@ -84,6 +118,15 @@ export class Member {
     if (this.maxDeliveries !== undefined) words.push("MAXDELIVERIES", `${this.maxDeliveries}`);
     return connection.send([[...words, ...action, ...this.selection]]);
   }
+}
+
+function expired(group: string, cause: Error): ExpiredError {
+  const gap = cause.message.replace(/^EXPIRED |; to skip them.*/gs, "");
+  return new ExpiredError(
+    `EXPIRED the group ${group} would skip expired events (${gap}): exclude these streams with ` +
+      "the filter's prefixes, or pass allowExpired: true",
+    { cause },
+  );
 }
 
 function uniqueName(): string {

@@ -1,21 +1,28 @@
 // The used part of @opentelemetry/api, so that the client compiles without that optional package.
 
+interface TraceState {
+  serialize(): string;
+}
+
 export interface SpanContext {
   traceId: string;
   spanId: string;
   traceFlags: number;
+  traceState?: TraceState;
   isRemote?: boolean;
 }
 
 export interface Span {
   spanContext(): SpanContext;
   recordException(error: Error | string): void;
+  setAttribute(key: string, value: string): void;
   setStatus(status: { code: number; message: string }): void;
   end(): void;
 }
 
 interface SpanOptions {
   kind: number;
+  attributes: Record<string, string | number>;
   links: { context: SpanContext }[];
 }
 
@@ -24,6 +31,8 @@ export interface OpenTelemetry {
   SpanKind: { CONSUMER: number };
   SpanStatusCode: { ERROR: number };
   isSpanContextValid(context: SpanContext): boolean;
+  /** Absent in version 1.0. */
+  createTraceState?(header: string): TraceState;
   context: {
     active(): unknown;
     with<T>(context: unknown, action: () => T): T;

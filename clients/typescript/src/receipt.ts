@@ -11,6 +11,7 @@ const EVENT_NAME = "RequestCompleted";
 
 /** The payload of a receipt, which the clients of all languages share. */
 export interface Receipt {
+  /** Null matches any fingerprint. */
   fingerprint: string | null;
   result: unknown;
   versions: Record<string, number | bigint>;
@@ -34,15 +35,19 @@ export function isReceipt({ name, payload }: Event): boolean {
 
 /** The stream that holds the receipt of a request. */
 export class RequestKey {
-  private readonly fingerprint: string | null;
+  private readonly fingerprint: string;
 
   constructor(
     private readonly stream: string,
-    request?: string | Uint8Array,
+    request: string | Uint8Array | undefined,
   ) {
     if (typeof stream !== "string") throw new TypeError("the option key must be a stream id");
-    this.fingerprint =
-      request === undefined ? null : createHash("sha256").update(request).digest("hex");
+    if (typeof request !== "string" && !ArrayBuffer.isView(request)) {
+      throw new TypeError(
+        "the option key needs a fingerprint: pass the request's path and body as fingerprint",
+      );
+    }
+    this.fingerprint = createHash("sha256").update(request).digest("hex");
   }
 
   /** Returns the receipt, unless the request is new or its receipt has expired. */
@@ -58,7 +63,7 @@ export class RequestKey {
     }
     if (event.name !== EVENT_NAME) throw this.sharedStreamError();
     const receipt = parse(event.payload.toString()) as Receipt;
-    if (receipt.fingerprint !== this.fingerprint) {
+    if (receipt.fingerprint !== null && receipt.fingerprint !== this.fingerprint) {
       throw new KeyReusedError(
         `KEYREUSED the key ${this.stream} belongs to another request: use a new key`,
       );

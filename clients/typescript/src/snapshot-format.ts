@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
 import { inspect, isDeepStrictEqual } from "node:util";
 import type { Event, NewEvent, Row } from "./events.js";
-import { parse, parseObject, type Parser, stringify } from "./json.js";
+import { hasPrivateFields, parseObject, type Parser, stringify } from "./json.js";
 
 const EVENT_NAME = "Snapshot";
-const NATIVE_SOURCE = /^function [^(]*\(\) \{ \[native code\] \}$/;
 /** The server's default limit. The server disconnects after a longer argument. */
 const MAX_STATE_BYTES = 32 * 2 ** 20;
 const WHOLE_VALUE = {
@@ -13,6 +12,14 @@ const WHOLE_VALUE = {
   maxStringLength: null,
   customInspect: false,
 };
+
+/** With the initial state, decides which folds of a stream share their snapshots. */
+export interface FoldIdentity {
+  /** Folds with different results need different names. Include any parameter of `evolve`. */
+  name: string;
+  /** Raise this number when the result of `evolve` changes. The default is 1. */
+  version?: number;
+}
 
 /** The contents of a snapshot. */
 export interface Snapshot {
@@ -26,57 +33,56 @@ export function snapshotStreamOf(stream: string): string {
   return `${stream}~`;
 }
 
-/** Returns whether `fold` has stored an event, in any language. */
-export function isSnapshot({ stream, name, metadata }: Event): boolean {
-  return name === EVENT_NAME && stream.endsWith("~") && "fold" in parseObject(metadata);
+/** Returns whether an event is a snapshot of any client. */
+export function isSnapshot({ stream, name }: Event): boolean {
+  return name === EVENT_NAME && stream.endsWith("~");
 }
 
 /** Encodes and decodes the snapshots of one fold. */
 export class SnapshotFormat {
-  /** Distinguishes the folds of a stream. */
-  private readonly kind: string;
+  private readonly identity: { fold: string; fold_version: number; fold_initial: string };
 
-  /** Throws if the source of `evolve` is hidden. `evolve` must not have modified `initial` yet. */
+  /** `evolve` must not have modified `initial` yet. */
   constructor(
+    { name, version = 1 }: FoldIdentity,
     initial: unknown,
-    evolve: unknown,
-    private readonly version: number,
     private readonly parser: Parser,
   ) {
-    const source = Function.prototype.toString.call(evolve);
-    if (NATIVE_SOURCE.test(source)) {
-      throw new TypeError("all bound functions look alike: pass evolve without bind");
-    }
-    const parserSource = parser === parse ? "" : String(parser);
-    const identity = JSON.stringify([source, parserSource, inspect(initial, WHOLE_VALUE)]);
-    this.kind = `typescript-${createHash("sha256").update(identity).digest("hex").slice(0, 16)}`;
+    // JSON cannot distinguish some initial states, such as Infinity and -Infinity.
+    const text = this.convert(initial)?.json ?? inspect(initial, WHOLE_VALUE);
+    this.identity = {
+      fold: `typescript/${name}`,
+      fold_version: version,
+      fold_initial: createHash("sha256").update(text).digest("hex"),
+    };
+  }
+
+  /** Returns a state as a snapshot would restore it, or else the state itself. */
+  readBack<S>(state: S): S {
+    const converted = this.convert(state);
+    return converted ? (converted.copy as S) : state;
   }
 
   /** Throws unless the state reads back equal. */
   encode(state: unknown, [version, , , , id]: Row): NewEvent {
-    const data = Buffer.from(stringify(state));
-    if (data.length > MAX_STATE_BYTES) throw new RangeError("the state exceeds 32 MB as JSON");
-    if (!isPlainTree(state, new Set()) || !isDeepStrictEqual(this.parser(String(data)), state)) {
+    const converted = this.convert(state);
+    if (!converted) {
       throw new TypeError(
         "the state does not read back equal from JSON: use only plain objects, arrays, strings, " +
           "numbers, booleans and null, and refer to each object once",
       );
     }
-    const metadata = {
-      fold: this.kind,
-      fold_version: this.version,
-      last_version: version,
-      last_event_id: String(id),
-    };
+    const data = Buffer.from(converted.json);
+    if (data.length > MAX_STATE_BYTES) throw new RangeError("the state exceeds 32 MB as JSON");
+    const metadata = { ...this.identity, last_version: version, last_event_id: String(id) };
     return { name: EVENT_NAME, data, metadata };
   }
 
   /** Returns undefined for an event that is erased, unreadable or not a snapshot of this fold. */
   decode([, name, payload, metadata]: Row): Snapshot | undefined {
-    const { fold, fold_version, last_version, last_event_id } = parseObject(metadata);
-    if (String(name) !== EVENT_NAME || fold !== this.kind || fold_version !== this.version) {
-      return undefined;
-    }
+    const { last_version, last_event_id, ...others } = parseObject(metadata);
+    const isOwn = Object.entries(this.identity).every(([key, value]) => others[key] === value);
+    if (String(name) !== EVENT_NAME || !isOwn) return undefined;
     if (!Number.isSafeInteger(last_version) || Number(last_version) < 0) return undefined;
     try {
       return {
@@ -88,13 +94,34 @@ export class SnapshotFormat {
       return undefined;
     }
   }
+
+  /** Returns undefined unless a state reads back equal from JSON. Throws at private fields. */
+  private convert(state: unknown): { json: string; copy: unknown } | undefined {
+    if (!isPlainTree(state, new Set())) return undefined;
+    try {
+      const json = stringify(state);
+      const copy = this.parser(json);
+      return isDeepStrictEqual(copy, state) ? { json, copy } : undefined;
+    } catch {
+      return undefined; // JSON cannot represent the state
+    }
+  }
 }
 
-/** Finds what a comparison overlooks: shared objects, accessors and hidden properties. */
+/**
+ * Finds what a comparison overlooks: shared objects, accessors and hidden properties. Throws at
+ * private fields, which a snapshot would lose unnoticed.
+ */
 function isPlainTree(value: unknown, seen: Set<object>): boolean {
   if (typeof value !== "object" || value === null) return true;
   if (seen.has(value)) return false;
   seen.add(value);
+  if (hasPrivateFields(value)) {
+    throw new TypeError(
+      `snapshots cannot store the private fields of ${value.constructor.name}: use plain ` +
+        "objects as the state, or omit the option snapshots",
+    );
+  }
   return Reflect.ownKeys(value).every((key) => {
     if (key === "length" && Array.isArray(value)) return true;
     const property = Object.getOwnPropertyDescriptor(value, key);

@@ -6,16 +6,19 @@ import { scanCommand, scanPage } from "./history.js";
 import type { Parser } from "./json.js";
 import { isApplicationStream } from "./projection/selection.js";
 import { EMPTY, expectation, field, type Reply, versionOf } from "./protocol.js";
-import { type Snapshot, SnapshotFormat, snapshotStreamOf } from "./snapshot-format.js";
+import {
+  type FoldIdentity,
+  type Snapshot,
+  type SnapshotFormat,
+  snapshotStreamOf,
+} from "./snapshot-format.js";
 
 const DEFAULT_EVERY = 1000;
 const MAX_CANDIDATES = 16;
 
-export interface SnapshotOptions {
+export interface SnapshotOptions extends FoldIdentity {
   /** Stores a snapshot once a fold has applied this many events. The default is 1,000. */
   every?: number;
-  /** Raise this number when the result of `evolve` changes. The default is 1. */
-  version?: number;
 }
 
 export interface SnapshotContext {
@@ -56,24 +59,19 @@ export class Snapshots {
   static async open(
     context: SnapshotContext,
     stream: string,
-    initial: unknown,
-    evolve: unknown,
-    { every = DEFAULT_EVERY, version = 1 }: SnapshotOptions,
+    format: SnapshotFormat,
+    every = DEFAULT_EVERY,
   ): Promise<Snapshots | undefined> {
     const head = await scanPage(context.call, stream, "+", "-", 1);
     const { version: headVersion, begins, oldest, partitionKey } = head;
     if (oldest !== begins || headVersion - begins + 1n < every) return undefined;
-    try {
-      if (!isApplicationStream(stream)) {
-        throw new SierraError("INVALIDARG the stream is a system stream or holds snapshots");
-      }
-      const format = new SnapshotFormat(initial, evolve, version, context.parser);
-      const headId = String(head.rows.at(0)?.[4]);
-      return new Snapshots(context, stream, partitionKey, headVersion, headId, every, format);
-    } catch (error) {
+    if (!isApplicationStream(stream)) {
+      const error = new SierraError("INVALIDARG the stream is a system stream or holds snapshots");
       warn(context.call, "use snapshots", stream, error);
       return undefined;
     }
+    const headId = String(head.rows.at(0)?.[4]);
+    return new Snapshots(context, stream, partitionKey, headVersion, headId, every, format);
   }
 
   /** Returns the newest snapshot, if its last event is unchanged and the stream is complete. */

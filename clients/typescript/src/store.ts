@@ -1,29 +1,31 @@
 import { appendEvents } from "./append.js";
-import { checkHandler, checkKeys, toStreamId } from "./arguments.js";
+import { checkFlag, checkHandler, checkKeys, toStreamId } from "./arguments.js";
 import { Call } from "./call.js";
 import { Channel, type RedisClient } from "./channel.js";
 import { type Decision, type Outcome, runDecision } from "./decision.js";
 import { type ConnectionOptions, Endpoints } from "./endpoints.js";
 import { SierraError } from "./errors.js";
 import { decodeEvents, encodeEvent, type Event, type NewEvent, newEventId } from "./events.js";
-import { followFeed, type FollowOptions, type Page, Poller } from "./feed.js";
-import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js";
+import { type FollowOptions, type Page, Poller } from "./feed.js";
+import { type Evolve, foldStream, type Initial, type TransactionFoldOptions } from "./fold.js";
+import { followFeed } from "./follow.js";
 import type { Handler } from "./handlers.js";
-import { type Range, readHistory } from "./history.js";
+import { checkComplete, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
 import { MemoryTransport } from "./memory/transport.js";
 import type { Database } from "./projection/database.js";
 import { isDiverged } from "./projection/divergence.js";
 import type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
 import { Projection, type ProjectOptions } from "./projection/projection.js";
-import { type ResetOptions, resetReadModel } from "./projection/reset.js";
-import type { SqliteDatabase } from "./projection/sqlite.js";
+import { Reset, type ResetOptions } from "./projection/reset.js";
+import type { SqliteDatabase } from "./projection/sqlite-driver.js";
 import { waitForReadModel, type WaitOptions, type WaitTarget } from "./projection/wait.js";
-import { field } from "./protocol.js";
+import { EMPTY, field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
 import type { SnapshotContext } from "./snapshots.js";
 import { Tracer } from "./tracing.js";
+import type { TransactionReadOptions } from "./transaction.js";
 import type { Transport } from "./transport.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
@@ -39,7 +41,7 @@ export interface StoreOptions {
   /** Parses `data` and `meta`. The default is JSON.parse with a bigint for integers beyond 2^53. */
   parse?: Parser;
   /**
-   * Stores the current trace in the metadata of events, and runs each handler in a span. Needs the
+   * Stores the current trace in the metadata of events, and runs handlers in spans. Needs the
    * package `@opentelemetry/api`.
    */
   tracing?: boolean;
@@ -47,7 +49,7 @@ export interface StoreOptions {
 
 export interface ConnectOptions extends ConnectionOptions, StoreOptions, CallOptions {}
 
-export interface ReadOptions extends Range, CallOptions {}
+export interface ReadOptions extends TransactionReadOptions, CallOptions {}
 
 export interface FoldOptions extends TransactionFoldOptions, CallOptions {}
 
@@ -64,7 +66,10 @@ export interface AppendOptions extends WriteOptions {
 export interface ExecuteOptions extends WriteOptions {
   /** The stream for the request's receipt, with the decision's tag, such as `request-17:{ada}`. */
   key?: string;
-  /** The contents of the request. Reusing the key with other contents throws `KeyReusedError`. */
+  /**
+   * The contents of the request, such as its path and body, which a key requires. Reusing the key
+   * with other contents throws `KeyReusedError`.
+   */
   fingerprint?: string | Uint8Array;
 }
 
@@ -111,9 +116,8 @@ export class Store<E extends NewEvent = NewEvent> {
   /** @internal */
   constructor(transport: Transport, options: StoreOptions);
   constructor(source: RedisClient | Transport, options: StoreOptions = {}) {
-    const { tracing = false } = options;
-    if (typeof tracing !== "boolean") throw new TypeError("tracing must be true or false");
-    this.tracer = tracing ? new Tracer() : undefined;
+    checkFlag("tracing", options.tracing);
+    this.tracer = options.tracing ? new Tracer() : undefined;
     const isTransport = source instanceof Channel || source instanceof MemoryTransport;
     this.channel = isTransport ? source : Channel.of(source as RedisClient);
     this.ownsChannel = isTransport;
@@ -137,11 +141,14 @@ export class Store<E extends NewEvent = NewEvent> {
     );
   }
 
-  /** Returns the remaining events of a stream, or of a range. */
+  /** Returns the events of a stream, or of a range. Throws `TrimmedError` if any is missing. */
   async read(stream: string, options: ReadOptions = {}): Promise<Event<E>[]> {
     const id = toStreamId(stream);
-    const { rows } = await this.withCall(options, (call) => readHistory(call, id, options));
-    return decodeEvents(rows, this.parser, id);
+    checkFlag("allowTrimmed", options.allowTrimmed);
+    const history = await this.withCall(options, (call) => readHistory(call, id, options));
+    const isBeyondEnd = BigInt(options.after ?? EMPTY) > history.version;
+    if (!isBeyondEnd) checkComplete(id, history, options);
+    return decodeEvents(history.rows, this.parser, id);
   }
 
   /**
@@ -150,7 +157,7 @@ export class Store<E extends NewEvent = NewEvent> {
    */
   async fold<S>(
     stream: string,
-    initial: S,
+    initial: Initial<S>,
     evolve: Evolve<S, E>,
     options: FoldOptions = {},
   ): Promise<S> {
@@ -184,12 +191,13 @@ export class Store<E extends NewEvent = NewEvent> {
    */
   execute<T>(
     decision: Decision<E, T>,
-    options: ExecuteOptions & { key: string },
+    options: ExecuteOptions & { key: string; fingerprint: string | Uint8Array },
   ): Promise<Outcome<StoredResult<T>>>;
   /** Runs a decision with an optional key. */
   execute<T>(
     decision: Decision<E, T>,
-    options: ExecuteOptions,
+    options: ExecuteOptions &
+      ({ key?: undefined } | { fingerprint: string | Uint8Array | undefined }),
   ): Promise<Outcome<T | StoredResult<T>>>;
   async execute(
     decision: Decision<E, unknown>,
@@ -218,7 +226,7 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /**
    * Yields the pages after a token, until the signal aborts or the store closes. An idle store
-   * yields empty pages.
+   * yields empty pages. Throws `ExpiredError` instead of skipping expired events.
    */
   async *follow(token = "", options: FollowOptions = {}): AsyncGenerator<Page<E>, void> {
     this.checkOpen();
@@ -275,7 +283,8 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /**
    * Runs `clear` and rewinds a read model in SQLite to the first event, in one transaction. Running
-   * instances then rebuild the read model. `clear` must be synchronous.
+   * instances then rebuild the read model. `clear` must be synchronous. Throws `ExpiredError`
+   * without running `clear` if the store lacks events for the rebuild.
    */
   reset<Db extends SqliteDatabase>(
     name: string,
@@ -296,13 +305,16 @@ export class Store<E extends NewEvent = NewEvent> {
     clear: (db: never) => unknown,
     options: ResetOptions = {},
   ): Promise<void> {
-    this.channel.requireServer("reset");
-    return resetReadModel(name, db, clear as (db: unknown) => unknown, options);
+    const poller = this.newPoller<NewEvent>("reset");
+    this.checkOpen();
+    const action = clear as (db: unknown) => unknown;
+    return new Reset(poller, name, db, action, options, this.closing.signal).run();
   }
 
   /**
    * Handles a group's events at least once, until the signal aborts or the store closes. An
    * exception rejects the event, and the later events of its stream wait. See `Delay` and `Park`.
+   * Throws `ExpiredError` instead of skipping expired events.
    */
   work(group: string, handler: Handler<E>, options?: WorkOptions): Promise<void>;
   /** Works as the member `name`, with a handler that can time out. */

@@ -1,7 +1,7 @@
 import { toStreamId } from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Overtaken } from "./cursor.js";
-import { SierraError, TrimmedError } from "./errors.js";
+import { SierraError } from "./errors.js";
 import {
   decodeEvents,
   type Event,
@@ -10,21 +10,20 @@ import {
   parseAhead,
   type Row,
 } from "./events.js";
-import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js";
+import { type Evolve, foldStream, type Initial, type TransactionFoldOptions } from "./fold.js";
 import {
+  checkComplete,
   type History,
   type Range,
   readHistory,
   readVersions,
   type StreamState,
+  type TrimOptions,
 } from "./history.js";
 import type { SnapshotContext } from "./snapshots.js";
 import { TrackedPromise } from "./tracked-promise.js";
 
-export interface TransactionReadOptions extends Range {
-  /** Returns the remaining events instead of throwing `TrimmedError`. */
-  allowTrimmed?: boolean;
-}
+export interface TransactionReadOptions extends Range, TrimOptions {}
 
 /** One attempt of a decision. All its streams need a common tag, such as `{show-1}`. */
 export interface Transaction<E extends NewEvent = NewEvent> {
@@ -36,11 +35,11 @@ export interface Transaction<E extends NewEvent = NewEvent> {
   read(stream: string, options?: TransactionReadOptions): Promise<Event<E>[]>;
   /**
    * Applies `evolve` to each stored event, page by page, and returns the state. The decision runs
-   * again if the stream changes. If `evolve` modifies the state, create `initial` in the decision.
+   * again if the stream changes.
    */
   fold<S>(
     stream: string,
-    initial: S,
+    initial: Initial<S>,
     evolve: Evolve<S, E>,
     options?: TransactionFoldOptions,
   ): Promise<S>;
@@ -85,7 +84,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
 
   fold<S>(
     stream: string,
-    initial: S,
+    initial: Initial<S>,
     evolve: Evolve<S, E>,
     options: TransactionFoldOptions = {},
   ): Promise<S> {
@@ -140,21 +139,18 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
     const knownEvents = decodeEvents<E>(knownRows, parser, stream);
     parseAhead(knownEvents);
 
-    const history = this.reads.get(key) ?? this.load(key, stream, options);
-    this.reads.set(key, history);
-    const { rows, isComplete } = await history;
-    if (!isComplete && !options.allowTrimmed) {
-      throw new TrimmedError(
-        `TRIMMED ${stream} lacks events: pass allowTrimmed to decide without them`,
-      );
-    }
+    const loading = this.reads.get(key) ?? this.load(key, stream, options);
+    this.reads.set(key, loading);
+    const history = await loading;
+    checkComplete(stream, history, options);
+    const { rows } = history;
     const unchanged = knownEvents.filter((_, i) => rows[i] === knownRows[i]);
     return unchanged.concat(decodeEvents(rows.slice(unchanged.length), parser, stream));
   }
 
   private async foldEvents<S>(
     stream: string,
-    initial: S,
+    initial: Initial<S>,
     evolve: Evolve<S, E>,
     options: TransactionFoldOptions,
   ): Promise<S> {

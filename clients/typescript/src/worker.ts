@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { checkCount, checkTimeout } from "./arguments.js";
+import { checkCount, checkFlag, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
 import { Dispatcher } from "./dispatcher.js";
 import { hasCode, RetryTimeoutError } from "./errors.js";
@@ -53,6 +53,7 @@ export class Worker<E extends NewEvent> {
     tracer?: Tracer,
   ) {
     checkCount("concurrency", options.concurrency);
+    checkFlag("allowExpired", options.allowExpired);
     checkTimeout("timeoutMs", options.timeoutMs);
     checkTimeout("graceMs", options.graceMs, 0);
     setMaxListeners(0, this.cancel.signal); // concurrent handlers share the signal

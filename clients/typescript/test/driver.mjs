@@ -37,7 +37,7 @@ const operations = (store, limit, say, signal) => ({
     await store.append(stream, [raw, { name: "größe", data: { 客户: 2n ** 63n - 1n } }], limit());
   },
   async read(stream) {
-    for (const event of await store.read(stream, limit())) {
+    for (const event of await store.read(stream, { allowTrimmed: true, ...limit() })) {
       const contents = [event.payload, event.metadata].map((bytes) => bytes.toString("hex"));
       say(event.stream, event.version, event.name, ...contents, event.name === "größe" ? event.data.客户 : 0);
     }
@@ -49,7 +49,7 @@ const operations = (store, limit, say, signal) => ({
     }
   },
   async follow(token, prefix) {
-    for await (const page of store.follow(token, { prefixes: [prefix], signal })) {
+    for await (const page of store.follow(token, { prefixes: [prefix], allowExpired: true, signal })) {
       for (const event of page.events) say("event", event.stream, event.version);
       if (page.expired) say("expired");
       if (page.caughtUp) say("token", page.token);

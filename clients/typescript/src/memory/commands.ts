@@ -20,6 +20,7 @@ const UNERASABLE_STREAM = /^\$(erased$|users$|pending-)/;
 
 /** Executes one transaction, or single commands. Returns the reply to each command. */
 export function execute(log: EventLog, commands: readonly Command[]): Reply[] {
+  log.tick();
   if (commands.at(0)?.[0] !== "MULTI") return commands.map((command) => executeOne(log, command));
   const queued = commands.slice(1, -1);
   return ["OK", ...queued.map(() => "QUEUED"), commit(log, queued)];

@@ -55,8 +55,13 @@ export class EventLog {
   private readonly deadlines = new Map<string, Deadline & { dueAt: number }>();
   private readonly writes = new Map<string, Stored>();
   private readonly nextSequences = new Map<number, number>();
+  private advancedMs = 0;
+  /** The time of the running command. Never goes back. */
+  now: number;
 
-  constructor(public now: number) {}
+  constructor(private readonly clock: () => number) {
+    this.now = clock();
+  }
 
   /** Returns a stream's events. An event's index is its version. */
   eventsOf(address: Address): readonly LoggedEvent[] {
@@ -67,7 +72,7 @@ export class EventLog {
   commit(steps: readonly Step[]): (LoggedEvent | undefined)[] {
     const writes = steps.filter((step) => step.kind !== "check");
     const stored = this.findRetry(writes) ?? this.store(this.validate(steps));
-    this.advance(0);
+    this.appendDueEvents(this.now);
     let index = 0;
     return steps.map(({ kind }) => (kind === "check" ? undefined : stored[index++].event));
   }
@@ -87,7 +92,17 @@ export class EventLog {
   }
 
   advance(ms: number): void {
-    const end = this.now + ms;
+    this.tick();
+    this.advancedMs += ms;
+    this.appendDueEvents(this.now + ms);
+  }
+
+  /** Catches up with the clock. Each command begins with this call, so deadlines need no timer. */
+  tick(): void {
+    this.appendDueEvents(Math.max(this.now, this.clock() + this.advancedMs));
+  }
+
+  private appendDueEvents(end: number): void {
     const due = [...this.deadlines.values()].filter(({ dueAt }) => dueAt <= end);
     for (const deadline of due.sort((a, b) => a.dueAt - b.dueAt)) {
       this.now = Math.max(this.now, deadline.dueAt);

@@ -1,8 +1,13 @@
-import { checkKeys, toMillis } from "../arguments.js";
+import { checkFlag, checkKeys, toMillis } from "../arguments.js";
 import type { NewEvent } from "../events.js";
 import { Store, type StoreOptions } from "../store.js";
 import { EventLog } from "./log.js";
 import { MemoryTransport } from "./transport.js";
+
+export interface MemoryStoreOptions extends StoreOptions {
+  /** Stops the clock, so that only `advance` moves it. */
+  frozen?: boolean;
+}
 
 /**
  * A store for tests, which keeps its events in memory and behaves like a server with the default
@@ -16,16 +21,18 @@ export class MemoryStore<E extends NewEvent = NewEvent> extends Store<E> {
     throw new TypeError("a MemoryStore has no URL: use new MemoryStore()");
   }
 
-  constructor(options: StoreOptions = {}) {
-    checkKeys("the options of MemoryStore", options, ["parse", "tracing"]);
-    const log = new EventLog(Date.now());
+  constructor(options: MemoryStoreOptions = {}) {
+    checkKeys("the options of MemoryStore", options, ["parse", "tracing", "frozen"]);
+    checkFlag("frozen", options.frozen);
+    const createdAt = Date.now();
+    const log = new EventLog(options.frozen ? () => createdAt : () => Date.now());
     super(new MemoryTransport(log), options);
     this.log = log;
   }
 
   /**
    * Advances the store's clock, and appends the events of the deadlines that become due. The clock
-   * starts at the real time, and otherwise stands still.
+   * is the real time plus all advances, unless the store is `frozen`.
    */
   advance(ms: number): void {
     const duration = Math.ceil(toMillis("the argument of advance", ms));

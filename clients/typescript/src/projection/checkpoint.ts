@@ -1,19 +1,11 @@
-import { SierraError } from "../errors.js";
 import type { Event } from "../events.js";
+import type { Definition } from "./definition.js";
+import type { Selection } from "./selection.js";
 
 export const TABLE = "sierradb_read_models";
 export const COLUMNS = "(name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)";
 
 const MAX_CAUSES = 8;
-
-export interface SchemaOptions {
-  /**
-   * The schema of the table `sierradb_read_models`, or in SQLite an attached database. By default,
-   * PostgreSQL's search path decides, and SQLite uses `main`. The option does not affect the
-   * application's statements.
-   */
-  schema?: string;
-}
 
 /** An event, and the handler that applies it. */
 export interface Change {
@@ -21,41 +13,81 @@ export interface Change {
   handler: (db: unknown, event: Event) => unknown;
 }
 
-/** Where the table was found. */
-export interface Location {
+/** A table, with the names that the database stores. In SQLite, the schema is a database. */
+export interface Table {
   schema: string;
-  /** The schema in which new tables are created, if the search path has led to another schema. */
-  bypassedSchema?: string;
+  name: string;
+  /** Whether row-level security can hide rows from the client. */
+  isSecured: boolean;
 }
 
-/**
- * A read model's row in the application's database. Each asynchronous method can throw
- * `RetryableError`. Those that use the row require that `findTable` has succeeded, and throw
- * `MissingTableError` if the table has vanished since.
- */
+/** A read model's tables, sorted, and their schema, which also holds the checkpoint. */
+export interface Location {
+  schema: string;
+  tables: string[];
+  /** The tables whose rows may be visible only to a handler. They are never recorded as filled. */
+  secured: string[];
+}
+
+/** The two rows of a read model. */
+export interface Stored {
+  token: string;
+  definition?: Definition;
+}
+
+/** What a transaction finds once it has locked the checkpoint. */
+export interface Locked {
+  /** Undefined if the read model has no checkpoint. */
+  stored?: Stored;
+  /** The tables that have rows. */
+  filled: string[];
+}
+
+/** A new token, and the filter for the definition. Without a filter, no definition is written. */
+export interface Replacement {
+  token: string;
+  selection?: Selection;
+}
+
+/** The transaction of a page. */
+export interface Step {
+  from: string;
+  to: string;
+  changes: Iterable<Change>;
+  /** Decides before the first handler. Must return false without a definition. */
+  admits(found: Locked): boolean;
+}
+
+/** A step is overtaken if its token was replaced, and refused also if a table is missing. */
+export type StepResult = "committed" | "overtaken" | "refused";
+
+/** A read model in the application's database. Each asynchronous method can throw `RetryableError`. */
 export interface Checkpoint {
+  /** The name of the read model. */
+  readonly name: string;
   /** Whether a transaction can wait for a handler's promise. */
   readonly awaitsHandlers: boolean;
   /** Keeps a connection available, until the returned function is called. */
   reserveConnection(): () => void;
   /** Throws if the application has closed the database. */
   checkOpen(): void;
-  /** Looks for the table. All later statements use the table that was found. */
-  findTable(): Promise<Location | undefined>;
-  /** Creates the table, unless it exists. */
-  createTable(): Promise<void>;
-  /** Returns the committed token, or undefined if the row is missing. */
-  read(): Promise<string | undefined>;
-  /** Inserts the row with an empty token, unless the row exists. */
-  insert(): Promise<void>;
-  /** Commits changes with the token `to`. Returns false if the stored token is no longer `from`. */
-  advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean>;
+  /** Returns the table that each name means in a statement, if that table exists. */
+  resolve(names: readonly string[]): Promise<(Table | undefined)[]>;
+  /** Returns the schemas of the search path that have a checkpoint table. */
+  searchPath(): Promise<{ schema: string; isCurrent: boolean }[]>;
+  /** Returns all schemas with a checkpoint table that the client may read. */
+  readableSchemas(): Promise<string[]>;
+  /** Returns the committed rows, or undefined if the checkpoint or its table is missing. */
+  read(schema: string): Promise<Stored | undefined>;
+  /** Applies a page, and records which tables have rows, in one transaction. */
+  advance(location: Location, step: Step): Promise<StepResult>;
   /**
-   * Locks the row, runs `clear`, and replaces the token, in one transaction. Returns the new token,
-   * or undefined without running `clear` if the row is missing.
+   * Locks the checkpoint, runs `clear`, and stores the replacement, in one transaction, which also
+   * creates a missing row or table. Returns the new token. Without a replacement, nothing changes.
    */
   replace(
-    replacementOf: (token: string) => string,
+    location: Location,
+    decide: (found: Locked) => Replacement | undefined,
     clear?: (db: unknown) => unknown,
   ): Promise<string | undefined>;
 }
@@ -67,16 +99,13 @@ export class RetryableError extends Error {
   }
 }
 
-/** The table of the checkpoints does not exist, or no longer exists. */
-export class MissingTableError extends SierraError {}
-
 export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** Returns the table's name for a statement. */
-export function tableIn(schema: string | undefined): string {
-  return schema === undefined ? TABLE : `${quoteIdentifier(schema)}.${TABLE}`;
+/** Returns a table's name for a statement. */
+export function qualify(schema: string, table = TABLE): string {
+  return `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`;
 }
 
 /** The properties by which the drivers classify their errors. */

@@ -1,24 +1,24 @@
 import { isAsyncFunction } from "node:util/types";
-import type { Checkpoint, SchemaOptions } from "./checkpoint.js";
+import type { Checkpoint } from "./checkpoint.js";
+import { DEFINITION_PREFIX } from "./definition.js";
+import { isName } from "./location.js";
 import { isPostgres, type PostgresPool } from "./postgres-driver.js";
 import { PostgresCheckpoint } from "./postgres.js";
-import { isSqlite, SqliteCheckpoint, type SqliteDatabase } from "./sqlite.js";
+import { isSqlite, type SqliteDatabase } from "./sqlite-driver.js";
+import { SqliteCheckpoint } from "./sqlite.js";
 
 /** The database of a read model. */
 export type Database = PostgresPool | SqliteDatabase;
 
 /** Returns a read model's checkpoint. The signal interrupts an operation that waits. */
-export function checkpointOf(
-  name: string,
-  db: Database,
-  { schema }: SchemaOptions,
-  signal: AbortSignal,
-): Checkpoint {
+export function checkpointOf(name: string, db: Database, signal: AbortSignal): Checkpoint {
   if (!isName(name)) throw new TypeError("a read model needs a name");
-  if (schema !== undefined && !isName(schema)) throw new TypeError("schema must be a name");
+  if (name.startsWith(DEFINITION_PREFIX)) {
+    throw new TypeError(`the name of a read model must not start with ${DEFINITION_PREFIX}`);
+  }
   if (db && typeof db === "object") {
-    if (isSqlite(db)) return new SqliteCheckpoint(db, name, schema);
-    if (isPostgres(db)) return new PostgresCheckpoint(db, name, schema, signal);
+    if (isSqlite(db)) return new SqliteCheckpoint(db, name);
+    if (isPostgres(db)) return new PostgresCheckpoint(db, name, signal);
   }
   throw new TypeError(
     "expected a Pool of pg (a Client cannot reconnect), or a database of better-sqlite3 or of " +
@@ -31,8 +31,4 @@ export function checkSynchronous(checkpoint: Checkpoint, handlers: readonly unkn
   if (!checkpoint.awaitsHandlers && handlers.some(isAsyncFunction)) {
     throw new TypeError("a handler for SQLite must be synchronous");
   }
-}
-
-function isName(name: unknown): boolean {
-  return typeof name === "string" && name !== "" && !name.includes("\0");
 }

@@ -1,13 +1,14 @@
 import type { Call } from "../call.js";
 import type { Page } from "../feed.js";
-import { isApplicationStream } from "./selection.js";
 import { positionsOf } from "./token.js";
 import { scanTombstones, type Tombstone } from "./tombstones.js";
 
 /** The number of ranges that a partition keeps apart. The farther ones are merged. */
 const MAX_RANGES = 1000;
+/** System streams and receipts, whose expiry is never a gap. */
+const BOOKKEEPING = /^(\$|request:)/;
 
-/** A read model misses events of `streams` if it skips a sequence of this inclusive range. */
+/** A consumer misses events of `streams` if it skips a sequence of this inclusive range. */
 interface Expiry {
   first: number;
   last: number;
@@ -25,7 +26,7 @@ interface Evidence {
 }
 
 /**
- * Decides whether a page with the flag `expired` lacks events of a read model. The server omits
+ * Decides whether a page with the flag `expired` lacks events of a consumer. The server omits
  * expired and filtered events alike, so the page's gaps are compared with the tombstones. A
  * tombstone has no event names, so only the stream prefix decides whether it matters.
  */
@@ -33,11 +34,15 @@ export class ExpiryDetector {
   private readonly partitions = new Map<number, Evidence>();
   private readonly prefixes: readonly string[];
 
-  constructor(prefixes: readonly string[] = []) {
+  /** Events before the time `start` do not matter. */
+  constructor(
+    prefixes: readonly string[] = [],
+    private readonly start?: Date,
+  ) {
     this.prefixes = prefixes.length > 0 ? prefixes : [""];
   }
 
-  /** Describes the events that the page after a token lacks, if they can matter. */
+  /** Describes the events that the page after a token lacks, if they can matter, and a remedy. */
   async describeLoss(call: Call, token: string, page: Page): Promise<string | undefined> {
     const starts = positionsOf(token).map(Number);
     let isExplained = false;
@@ -54,12 +59,12 @@ export class ExpiryDetector {
         isSkipped(Math.max(first, start), Math.min(last, end - 1)),
       );
       if (missed) {
-        return `events of ${missed.streams} have expired. If the read model needs none of them, select its streams with prefixes in the filter`;
+        return `may need expired events of ${missed.streams}: exclude these streams with the filter's prefixes`;
       }
       isExplained ||= lastExpired >= start;
     }
     if (isExplained) return undefined;
-    return "events are missing without a tombstone. They were lost, or the user needs permission to read the stream $erased";
+    return "may need events that are missing without a tombstone, and were perhaps lost: give the user permission to read the stream $erased";
   }
 
   private async refresh(call: Call, partition: number, position: number): Promise<Evidence> {
@@ -86,10 +91,14 @@ export class ExpiryDetector {
 
   private expiryOf(tombstone: Tombstone): Expiry | undefined {
     const { first_sequence: first, last_sequence: last } = tombstone;
+    if (this.start && (tombstone.latest_time ?? tombstone.time) < this.start.getTime()) {
+      return undefined;
+    }
     if (tombstone.name === "StreamTrimmed") {
       const { stream, first_version, last_version } = tombstone;
       const isSelected = this.prefixes.some((prefix) => stream.startsWith(prefix));
-      if (isSelected && isApplicationStream(stream) && first_version <= last_version) {
+      const canBeGap = !stream.endsWith("~") && !BOOKKEEPING.test(stream);
+      if (isSelected && canBeGap && first_version <= last_version) {
         // Other streams have events between the first and the last.
         return { first: last, last, streams: `the stream ${stream}` };
       }
@@ -103,11 +112,10 @@ export class ExpiryDetector {
   }
 }
 
-/** No retention policy covers a stream that begins with `$`, except for deadline records. */
 function overlaps(selected: string, expired: string, exceptions: readonly string[]): boolean {
   return (
-    !selected.startsWith("$") &&
-    !expired.startsWith("$") &&
+    !BOOKKEEPING.test(selected) &&
+    !BOOKKEEPING.test(expired) &&
     (selected.startsWith(expired) || expired.startsWith(selected)) &&
     !exceptions.some(
       (pattern) => pattern.endsWith("*") && selected.startsWith(pattern.slice(0, -1)),

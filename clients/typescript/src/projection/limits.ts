@@ -14,7 +14,7 @@ export const limits = {
   backendCheckMs: 5000,
   /** How long a stop waits for the running handler, before the connection is closed. */
   graceMs: 10_000,
-  /** How long `reset` retries without a signal. */
+  /** How long each step of `reset` retries without a signal. */
   resetMs: 30_000,
   /** What the check for a diverged checkpoint may add to a wait. */
   divergenceCheckMs: 1000,

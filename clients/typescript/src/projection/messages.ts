@@ -1,36 +1,103 @@
 // The errors and log lines that tell the user how to repair a read model.
-import { DivergedError, SierraError, SupersededError } from "../errors.js";
-import { COLUMNS, type Location, MissingTableError, TABLE, tableIn } from "./checkpoint.js";
+import {
+  describe,
+  DivergedError,
+  ExpiredError,
+  MissedEventsError,
+  ProjectionError,
+  SierraError,
+  SupersededError,
+} from "../errors.js";
+import { type Event, formerNameOf } from "../events.js";
+import { COLUMNS, qualify, TABLE } from "./checkpoint.js";
+import type { Definition } from "./definition.js";
 
 const HOW_TO_REBUILD =
   "Rebuild it in place with reset, or under a new name into new tables beside the old ones";
 
-export function tableRequired(name: string, schema: string | undefined): SierraError {
-  return new MissingTableError(
-    `PROJECTION the read model ${name} needs the table ${tableIn(schema)}, which does not exist. ` +
-      "If a migration tool has dropped the table, first empty the read model's tables. " +
-      `Add this to your migrations: CREATE TABLE ${tableIn(schema)} ${COLUMNS}`,
+export function tableMissing(name: string, table: string): SierraError {
+  return new ProjectionError(
+    `PROJECTION the table ${table} of the read model ${name} does not exist: create the table, ` +
+      "or correct tables",
   );
 }
 
-export function tableVanished(
-  name: string,
-  schema: string | undefined,
-  cause: unknown,
-): SierraError {
-  return new MissingTableError(
-    `PROJECTION the table ${tableIn(schema)} with the checkpoint of the read model ${name} no ` +
-      "longer exists. Probably a migration tool has dropped the table, so declare it to that " +
-      "tool. Before a restart, restore the database or empty the read model's tables, because " +
-      "all events would be applied again",
+export function severalSchemas(name: string, schemas: readonly string[]): SierraError {
+  return new ProjectionError(
+    `PROJECTION the tables of the read model ${name} must be in one schema, but are in ` +
+      schemas.join(" and "),
+  );
+}
+
+export function cannotCreateTable(name: string, schema: string, cause: unknown): SierraError {
+  return new ProjectionError(
+    `PROJECTION the read model ${name} needs the table ${TABLE}, which the user may not create. ` +
+      `Add this to your migrations: CREATE TABLE ${qualify(schema)} ${COLUMNS}`,
     { cause },
   );
 }
 
-export function nothingToReset(name: string, schema: string | undefined): SierraError {
+/** `strays` are the other schemas that have a checkpoint of this name. */
+export function lostCheckpoint(
+  name: string,
+  schema: string,
+  table: string,
+  strays: readonly string[],
+): SierraError {
+  const moves = strays.map(
+    (stray) =>
+      `. If the checkpoint in ${stray} belongs to these tables alone, stop all instances, and ` +
+      `run: ${moveCheckpoint(name, stray, schema)}`,
+  );
+  return new ProjectionError(
+    `PROJECTION the read model ${name} has no checkpoint in ${schema}.${TABLE}, but the table ` +
+      `${table} has rows, so events would be applied twice. Restore the checkpoint, or call ` +
+      `reset with tables and filter${moves.join("")}`,
+  );
+}
+
+export function emptied(name: string, table: string): SierraError {
+  return new ProjectionError(
+    `PROJECTION the table ${table} of the read model ${name} had rows, but is empty. Restore the ` +
+      "table together with its checkpoint, or call reset",
+  );
+}
+
+export function otherTables(name: string, stored: Definition, own: readonly string[]): SierraError {
+  return new ProjectionError(
+    `PROJECTION the read model ${name} has the tables ${JSON.stringify(stored.tables)}, and not ` +
+      `${JSON.stringify(own)}. Raise filterVersion to ${stored.version + 1n}, or give another ` +
+      "read model its own name",
+  );
+}
+
+export function handlerFailed(name: string, event: Event, cause: unknown): SierraError {
+  return new ProjectionError(
+    `PROJECTION the read model ${name} cannot apply ${describeEvent(event)}: ${describe(cause)}`,
+    { cause, event },
+  );
+}
+
+export function missed(name: string, event: Event): SierraError {
+  return new MissedEventsError(
+    `MISSED the read model ${name} has already passed ${describeEvent(event)}, which the new ` +
+      "filter adds. Call reset with the new filter, or rebuild the read model under a new name, " +
+      "into new tables",
+  );
+}
+
+export function erased(name: string, event: Event): SierraError {
+  return new ExpiredError(
+    `EXPIRED the read model ${name} needs the erased event ${describeEvent(event)}: pass ` +
+      "onDeletion to project, or pass allowExpired: true",
+  );
+}
+
+export function nothingToReset(name: string): SierraError {
   return new SierraError(
-    `INVALIDARG nothing was reset, because the read model ${name} has no checkpoint in ` +
-      `${tableIn(schema)}. Check the name, the database and the option schema`,
+    `INVALIDARG nothing was reset, because the read model ${name} has no checkpoint beside its ` +
+      "tables. Check the name, the database and the option tables. To create a lost checkpoint, " +
+      "pass tables and filter",
   );
 }
 
@@ -53,10 +120,19 @@ export function diverged(name: string, cause?: unknown): SierraError {
   );
 }
 
-export function anotherFilter(name: string, cause: unknown): SierraError {
+export function anotherFilter(name: string, version: bigint, cause?: unknown): SierraError {
   return new SierraError(
-    `INVALIDARG the read model ${name} was built with another filter or onDeletion. ${HOW_TO_REBUILD}. ` +
-      "To apply the new filter only to later events, raise filterVersion",
+    `INVALIDARG the read model ${name} was built with another filter or onDeletion. Raise ` +
+      `filterVersion to ${version + 1n}, or call reset with the new filter, or rebuild the read ` +
+      "model under a new name, into new tables",
+    { cause },
+  );
+}
+
+export function withoutDefinition(name: string, version: bigint, cause: unknown): SierraError {
+  return new SierraError(
+    `INVALIDARG the checkpoint of the read model ${name} records no tables and names: raise ` +
+      `filterVersion to ${version + 1n}`,
     { cause },
   );
 }
@@ -73,21 +149,16 @@ export function warnSuperseded(name: string, own: bigint, stored: bigint): void 
   );
 }
 
-export function warnIfShared(name: string, { schema, bypassedSchema }: Location): void {
-  if (!bypassedSchema) return;
-  console.warn(
-    "sierradb: the read model %j uses the checkpoint table in the schema %j, but the current " +
-      "schema is %j. Read models of one name share a checkpoint in that table. To choose the " +
-      "table, pass the option schema",
-    name,
-    schema,
-    bypassedSchema,
-  );
+function describeEvent(event: Event): string {
+  return `${formerNameOf(event) ?? event.name}, version ${event.version} of ${event.stream}`;
 }
 
-/** Uses the standard error, because the standard output belongs to the application. */
-export function logStart(name: string): void {
-  console.warn("sierradb: the read model %j starts from the first event", name);
+function moveCheckpoint(name: string, from: string, to: string): string {
+  const row = `${qualify(from)} WHERE name = '${name.replaceAll("'", "''")}'`;
+  return (
+    `CREATE TABLE IF NOT EXISTS ${qualify(to)} ${COLUMNS}; ` +
+    `INSERT INTO ${qualify(to)} (name, token) SELECT name, token FROM ${row}; DELETE FROM ${row};`
+  );
 }
 
 function describeVersions(own: bigint, stored: bigint): string {

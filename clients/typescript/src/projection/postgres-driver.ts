@@ -33,6 +33,8 @@ export interface DriverPool extends PostgresPool, EventEmitter {
   readonly ending?: boolean;
   readonly Client?: new (options: unknown) => DriverClient;
   readonly _clients?: DriverClient[];
+  /** The calls of `connect` that wait for a connection. */
+  readonly _pendingQueue?: unknown[];
 }
 
 export function isPostgres(db: object): db is PostgresPool {

@@ -21,7 +21,7 @@ const lendersOfPools = new WeakMap<PostgresPool, Lender>();
 /**
  * Lends the connections of a pool to all read models of the process. While projections run, the
  * lender keeps the last connection that is returned, because requests that wait for a read model
- * can hold all others.
+ * can hold all others. Before each use, that connection passes through the pool again.
  */
 export class Lender {
   private readonly borrowers: Borrower[] = [];
@@ -62,15 +62,12 @@ export class Lender {
   /** Returns the reserved connection or another one, whichever is free first. */
   async borrow(signal: AbortSignal): Promise<DriverClient> {
     this.checkOpen();
-    const reserved = this.takeReserved();
-    if (reserved) {
-      this.loans++;
-      return reserved;
-    }
     const lent = new Promise<DriverClient>((resolve, reject) => {
       this.borrowers.push({ resolve, reject });
     });
     const borrower = this.borrowers.at(-1)!;
+    const reserved = this.takeReserved();
+    if (reserved) this.exchange(reserved);
     this.requestConnections();
     try {
       return await unlessAborted(withinTimeout(lent, limits.replyMs), signal);
@@ -84,8 +81,8 @@ export class Lender {
 
   takeBack(client: DriverClient): void {
     this.loans--;
-    if (this.needsReserve) this.lendOrKeep(client);
-    else client.release();
+    if (this.needsReserve && this.borrowers.length > 0) this.exchange(client);
+    else this.keepOrRelease(client);
   }
 
   /** Closes a borrowed connection instead of returning it to the pool. */
@@ -98,6 +95,20 @@ export class Lender {
   private get needsReserve(): boolean {
     if (this.reservations === 0 || this.loans > 0 || this.reserved) return false;
     return !this.pool.ending && (this.pool.options?.max ?? 1) > 1;
+  }
+
+  /**
+   * Returns a used connection to the pool, and requests one ahead of all waiting requests. The pool
+   * thus emits `release` and `acquire`, and applies `maxUses` and `maxLifetimeSeconds`.
+   */
+  private exchange(client: DriverClient): void {
+    const waiting = this.pool._pendingQueue?.splice(0) ?? [];
+    try {
+      client.release();
+      void this.requestConnection();
+    } finally {
+      for (const request of waiting) this.pool._pendingQueue?.push(request);
+    }
   }
 
   private requestConnections(): void {
@@ -142,14 +153,14 @@ export class Lender {
   private lendOrKeep(client: DriverClient): void {
     ignoreErrorEvents(client);
     const borrower = this.borrowers.shift();
-    if (borrower) {
-      this.loans++;
-      borrower.resolve(client);
-    } else if (this.needsReserve) {
-      this.reserved = client.on("error", this.onReservedLost);
-    } else {
-      client.release();
-    }
+    if (!borrower) return this.keepOrRelease(client);
+    this.loans++;
+    borrower.resolve(client);
+  }
+
+  private keepOrRelease(client: DriverClient): void {
+    if (this.needsReserve) this.reserved = client.on("error", this.onReservedLost);
+    else client.release();
   }
 
   private takeReserved(): DriverClient | undefined {

@@ -8,6 +8,7 @@ const CHOSEN = "('global', 'database', 'user', 'database user', 'client', 'sessi
 
 const SAVE_SETTINGS = `SELECT pg_backend_pid()::text AS pid,
   current_setting('search_path') AS search_path,
+  current_setting('role') AS role,
   current_setting(${IDLE_TIMEOUT}) AS idle_timeout,
   set_config('sierradb.lock_timeout', current_setting('lock_timeout'), true)`;
 
@@ -37,39 +38,63 @@ export function limitLockWait(): string {
   return `SELECT set_config('lock_timeout', '${limits.lockMs}', true)`;
 }
 
+/** Runs statements inside a `LockingTransaction`, whose handlers keep their own lock timeout. */
+export async function queryWithLockLimit(
+  session: Session,
+  statements: readonly string[],
+): Promise<Result[]> {
+  const results = await session.query([limitLockWait(), ...statements, RESTORE_LOCK_TIMEOUT]);
+  return results.slice(1, -1);
+}
+
 /** A transaction that holds the lock of a checkpoint while the application's handlers run. */
 export class LockingTransaction {
   private constructor(
     private readonly session: Session,
     private readonly searchPath: string,
+    private readonly role: string,
     /** The process id of the backend. */
     readonly pid: string,
-    /** The result of the statement that has locked the row. */
-    readonly locked: Result,
+    /** The results of the statements that have locked the row. */
+    readonly results: Result[],
   ) {}
 
-  static async begin(session: Session, begin: string, lock: string): Promise<LockingTransaction> {
-    const [, saved, replaced, , locked] = await session.query([
+  static async begin(
+    session: Session,
+    begin: string,
+    statements: readonly string[],
+  ): Promise<LockingTransaction> {
+    const [, saved, replaced, , ...results] = await session.query([
       begin,
       SAVE_SETTINGS,
       limitIdleTime(session.client),
       limitLockWait(),
-      lock,
+      ...statements,
       RESTORE_LOCK_TIMEOUT,
       FORBID_COMMIT,
     ]);
-    const { pid, search_path, idle_timeout } = saved.rows[0] as Record<string, string>;
+    const { pid, search_path, role, idle_timeout } = saved.rows[0] as Record<string, string>;
     idleTimeouts.set(session.client, { value: idle_timeout, isReplaced: replaced.rows.length > 0 });
-    return new LockingTransaction(session, search_path, pid, locked);
+    return new LockingTransaction(
+      session,
+      search_path,
+      role,
+      pid,
+      results.slice(0, statements.length),
+    );
   }
 
-  async commit(): Promise<void> {
-    const statements = [ALLOW_COMMIT, restoreSearchPath(this.searchPath), "COMMIT"];
+  /** Runs the checkpoint's last statements and commits, in one round trip. */
+  async commit(last: readonly string[]): Promise<void> {
+    const own = last.length > 0 ? [this.restoreRole(), ...last] : [];
+    const statements = [ALLOW_COMMIT, ...own, restoreSearchPath(this.searchPath), "COMMIT"];
     await this.session.query(statements, limits.commitMs);
   }
 
-  async rollBack(): Promise<void> {
-    await this.session.query(["ROLLBACK"]);
+  /** A handler's role may lack access to the checkpoint. */
+  restoreRole(): string {
+    const role = literal(this.role);
+    return `SELECT set_config('role', ${role}, true) WHERE current_setting('role') <> ${role}`;
   }
 }
 

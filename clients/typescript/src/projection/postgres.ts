@@ -1,24 +1,45 @@
-import { ProjectionError } from "../errors.js";
 import {
   type Change,
   type Checkpoint,
   COLUMNS,
   type DriverError,
   type Location,
+  type Locked,
+  qualify,
+  type Replacement,
   RetryableError,
-  tableIn,
+  type Step,
+  type StepResult,
+  type Stored,
+  type Table,
 } from "./checkpoint.js";
-import { checkpointChanged, tableVanished } from "./messages.js";
+import { decodeStored, DEFINITION_PREFIX, encodeDefinition } from "./definition.js";
+import { cannotCreateTable, checkpointChanged, handlerFailed } from "./messages.js";
+import {
+  filledTables,
+  hasRows,
+  SELECT_READABLE_SCHEMAS,
+  SELECT_SEARCH_PATH,
+  selectTables,
+} from "./postgres-catalog.js";
 import type { PostgresPool } from "./postgres-driver.js";
 import { Lender } from "./postgres-lender.js";
 import { type Result, Session } from "./postgres-session.js";
-import { limitLockWait, literal, LockingTransaction } from "./postgres-transaction.js";
+import {
+  limitLockWait,
+  literal,
+  LockingTransaction,
+  queryWithLockLimit,
+} from "./postgres-transaction.js";
 import { watchBackend } from "./postgres-watchdog.js";
 
 /** The SQLSTATEs of an undefined table and an undefined schema. */
 const MISSING = ["42P01", "3F000"];
 /** The SQLSTATEs with which the concurrent creation of a table fails. */
 const ALREADY_CREATED = ["23505", "42P07", "42710"];
+const NOT_PERMITTED = "42501";
+/** The SQLSTATE classes with which a policy can fail if the tenant is not set. */
+const POLICY_FAILURE = /^(22|42|P0)/;
 
 /** At a stricter level, each page of a busy instance would fail the wait for the lock. */
 const BEGIN_READ_COMMITTED = "BEGIN ISOLATION LEVEL READ COMMITTED";
@@ -28,17 +49,19 @@ export class PostgresCheckpoint implements Checkpoint {
   readonly awaitsHandlers = true;
 
   private readonly lender: Lender;
-  /** The schema in which the table was found. */
-  private schema?: string;
+  /** The keys of the two rows, as constants. */
+  private readonly key: string;
+  private readonly definitionKey: string;
 
   /** The signal fails the running operation with `RetryableError`. */
   constructor(
     pool: PostgresPool,
-    private readonly name: string,
-    private readonly requestedSchema: string | undefined,
+    readonly name: string,
     private readonly signal: AbortSignal,
   ) {
     this.lender = Lender.of(pool);
+    this.key = literal(name);
+    this.definitionKey = literal(DEFINITION_PREFIX + name);
   }
 
   reserveConnection(): () => void {
@@ -49,105 +72,162 @@ export class PostgresCheckpoint implements Checkpoint {
     this.lender.checkOpen();
   }
 
-  async findTable(): Promise<Location | undefined> {
-    const { rows } = await this.execute(
-      `SELECT nspname::text AS schema, current_schema()::text AS current
-        FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
-        WHERE pg_class.oid = to_regclass(${literal(tableIn(this.requestedSchema))})`,
+  async resolve(names: readonly string[]): Promise<(Table | undefined)[]> {
+    return (await this.select(selectTables(names))).map(({ schema, name, secured }) =>
+      name === null ? undefined : { schema, name, isSecured: secured === "true" },
     );
-    if (rows.length === 0) return undefined;
-    const { schema, current } = rows[0] as Record<string, string>;
-    this.schema = schema;
-    const isExpected = this.requestedSchema !== undefined || schema === current;
-    return { schema, bypassedSchema: isExpected ? undefined : current };
   }
 
-  async createTable(): Promise<void> {
+  async searchPath(): Promise<{ schema: string; isCurrent: boolean }[]> {
+    const rows = await this.select(SELECT_SEARCH_PATH);
+    return rows.map(({ schema, place }) => ({ schema, isCurrent: place === "1" }));
+  }
+
+  async readableSchemas(): Promise<string[]> {
+    return (await this.select(SELECT_READABLE_SCHEMAS)).map(({ schema }) => schema);
+  }
+
+  async read(schema: string): Promise<Stored | undefined> {
     try {
-      await this.execute(`CREATE TABLE IF NOT EXISTS ${tableIn(this.requestedSchema)} ${COLUMNS}`);
+      const [row] = await this.select(
+        `SELECT token, (${this.selectDefinition(schema)}) AS definition
+          FROM ${qualify(schema)} WHERE name = ${this.key}`,
+      );
+      return row && decodeStored(row.token, row.definition);
     } catch (error) {
-      if (!ALREADY_CREATED.includes(String((error as DriverError).code))) throw error;
+      if (MISSING.includes(stateOf(error))) return undefined;
+      throw error;
     }
   }
 
-  async read(): Promise<string | undefined> {
-    return tokenOf(await this.requireTable(this.execute(this.select())));
-  }
-
-  async insert(): Promise<void> {
-    const insert = `INSERT INTO ${tableIn(this.schema)} (name, token)
-      VALUES (${literal(this.name)}, '') ON CONFLICT DO NOTHING`;
-    await this.requireTable(this.execute(insert));
-  }
-
-  advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean> {
+  advance(location: Location, { from, to, changes, admits }: Step): Promise<StepResult> {
+    const { schema } = location;
     return Session.run(this.lender, this.signal, async (session) => {
-      const transaction = await this.requireTable(
-        LockingTransaction.begin(session, "BEGIN", this.update(from, to)),
+      // In the UPDATE itself, the probes could deadlock with a TRUNCATE of a reset.
+      const statements = [this.update(schema, from, to), this.probe(location)];
+      const transaction = await LockingTransaction.begin(session, "BEGIN", statements).catch(
+        (error: unknown) => {
+          if (!MISSING.includes(stateOf(error))) throw error;
+        },
       );
-      if (!transaction.locked.rowCount) {
-        await transaction.rollBack();
-        return false;
-      }
+      if (!transaction) return rollBack(session, "refused");
+      const [updated, probed] = transaction.results;
+      if (!updated.rowCount) return rollBack(session, "overtaken");
+      const found = lockedOf(from, probed);
+      if (!admits(found)) return rollBack(session, "refused");
+
+      let hasChanges = false;
       await this.whileWatching(session, transaction, async () => {
-        for (const change of changes) await this.apply(session, change);
+        for (const change of changes) {
+          hasChanges = true;
+          await this.apply(session, change);
+        }
       });
-      await transaction.commit();
-      return true;
+      const recorded = found.stored?.definition?.filled ?? [];
+      await transaction.commit(hasChanges ? [this.updateFilled(location, recorded)] : []);
+      return "committed";
     });
   }
 
-  replace(
-    replacementOf: (token: string) => string,
+  async replace(
+    location: Location,
+    decide: (found: Locked) => Replacement | undefined,
     clear?: (db: unknown) => unknown,
   ): Promise<string | undefined> {
+    const { schema } = location;
+    const [table] = await this.resolve([qualify(schema)]);
     return Session.run(this.lender, this.signal, async (session) => {
-      const transaction = await this.requireTable(
-        LockingTransaction.begin(session, BEGIN_READ_COMMITTED, `${this.select()} FOR UPDATE`),
-      );
-      const token = tokenOf(transaction.locked);
-      if (token === undefined) {
-        await transaction.rollBack();
-        return undefined;
-      }
+      const transaction = await LockingTransaction.begin(session, BEGIN_READ_COMMITTED, []);
+      if (!table) await this.createTable(session, schema);
+      const { token, found } = await this.lock(session, location);
+      const replacement = decide(found);
+      if (!replacement) return rollBack(session, undefined);
+
       if (clear) await this.whileWatching(session, transaction, () => session.callHandler(clear));
-      const replacement = replacementOf(token);
-      const [, updated] = await this.requireTable(
-        session.query([limitLockWait(), this.update(token, replacement)]),
-      );
+      const [, , updated] = await session.query([
+        transaction.restoreRole(),
+        limitLockWait(),
+        this.update(schema, token, replacement.token),
+        ...this.storeDefinition(location, replacement),
+      ]);
       if (!updated.rowCount) throw checkpointChanged(this.name);
-      await transaction.commit();
-      return replacement;
+      await transaction.commit([]);
+      return replacement.token;
     });
   }
 
-  private select(): string {
-    return `SELECT token FROM ${tableIn(this.schema)} WHERE name = ${literal(this.name)}`;
+  /** Creates the checkpoint table inside a transaction, so that a failed start leaves none. */
+  private async createTable(session: Session, schema: string): Promise<void> {
+    const create = `CREATE TABLE IF NOT EXISTS ${qualify(schema)} ${COLUMNS}`;
+    try {
+      await queryWithLockLimit(session, ["SAVEPOINT sierradb_create", create]);
+    } catch (error) {
+      if (stateOf(error) === NOT_PERMITTED) throw cannotCreateTable(this.name, schema, error);
+      if (!ALREADY_CREATED.includes(stateOf(error))) throw error;
+      await session.query(["ROLLBACK TO sierradb_create"]);
+    }
   }
 
-  private update(from: string, to: string): string {
-    return `UPDATE ${tableIn(this.schema)} SET token = ${literal(to)}
-      WHERE name = ${literal(this.name)} AND token = ${literal(from)}`;
+  /** Inserts a missing row before it looks at the tables, so that no instance can fill them meanwhile. */
+  private async lock(
+    session: Session,
+    location: Location,
+  ): Promise<{ token: string; found: Locked }> {
+    const table = qualify(location.schema);
+    const [inserted, locked, probed] = await queryWithLockLimit(session, [
+      `INSERT INTO ${table} (name, token) VALUES (${this.key}, '') ON CONFLICT DO NOTHING`,
+      `SELECT token FROM ${table} WHERE name = ${this.key} FOR UPDATE`,
+      this.probe(location),
+    ]);
+    const token = locked.rows.at(0)?.token as string | undefined;
+    if (token === undefined) throw new RetryableError("the checkpoint was deleted");
+    const found = lockedOf(token, probed);
+    if (!inserted.rowCount) return { token, found };
+    const secured = await findVisiblyFilled(session, location);
+    return { token, found: { filled: [...found.filled, ...secured] } };
+  }
+
+  private selectDefinition(schema: string): string {
+    return `SELECT token FROM ${qualify(schema)} WHERE name = ${this.definitionKey}`;
+  }
+
+  private probe(location: Location): string {
+    return `SELECT (${this.selectDefinition(location.schema)}) AS definition,
+      ${filledTables(location)}::text AS filled`;
+  }
+
+  private update(schema: string, from: string, to: string): string {
+    return `UPDATE ${qualify(schema)} SET token = ${literal(to)}
+      WHERE name = ${this.key} AND token = ${literal(from)}`;
+  }
+
+  private updateFilled(location: Location, recorded: readonly string[]): string {
+    return `UPDATE ${qualify(location.schema)}
+      SET token = jsonb_set(token::jsonb, '{filled}', probed.filled)::text
+      FROM (SELECT ${filledTables(location)} AS filled OFFSET 0) AS probed
+      WHERE name = ${this.definitionKey} AND probed.filled <> ${literal(JSON.stringify(recorded))}`;
+  }
+
+  private storeDefinition(location: Location, { selection }: Replacement): string[] {
+    if (!selection) return [];
+    const json = encodeDefinition({ ...selection, tables: location.tables, filled: [] });
+    return [
+      `INSERT INTO ${qualify(location.schema)} (name, token)
+        VALUES (${this.definitionKey}, ${literal(json)})
+        ON CONFLICT (name) DO UPDATE SET token = excluded.token`,
+      this.updateFilled(location, []),
+    ];
   }
 
   /** Runs a statement in a transaction of its own, which the statements of one round trip form. */
-  private execute(statement: string): Promise<Result> {
+  private select(statement: string): Promise<Record<string, string>[]> {
     return Session.run(this.lender, this.signal, async (session) => {
       const [, result] = await session.query([limitLockWait(), statement]);
       if (session.isInTransaction) {
         throw new RetryableError("other code has left a transaction open on a pooled connection");
       }
-      return result;
+      return result.rows as Record<string, string>[];
     });
-  }
-
-  private async requireTable<T>(operation: Promise<T>): Promise<T> {
-    try {
-      return await operation;
-    } catch (error) {
-      const isMissing = MISSING.includes(String((error as DriverError).code));
-      throw isMissing ? tableVanished(this.name, this.schema, error) : error;
-    }
   }
 
   private async whileWatching(
@@ -163,11 +243,39 @@ export class PostgresCheckpoint implements Checkpoint {
     try {
       await session.callHandler((client) => handler(client, event));
     } catch (error) {
-      throw new ProjectionError(this.name, event, error);
+      throw handlerFailed(this.name, event, error);
     }
   }
 }
 
-function tokenOf({ rows }: Result): string | undefined {
-  return rows.at(0)?.token as string | undefined;
+/** Returns the secured tables that show rows outside a handler. */
+async function findVisiblyFilled(session: Session, location: Location): Promise<string[]> {
+  const filled = [];
+  for (const table of location.secured) {
+    try {
+      const probe = `SELECT WHERE ${hasRows(location.schema, table)}`;
+      const [, { rowCount }] = await queryWithLockLimit(session, [
+        "SAVEPOINT sierradb_probe",
+        probe,
+      ]);
+      if (rowCount) filled.push(table);
+    } catch (error) {
+      if (!POLICY_FAILURE.test(stateOf(error))) throw error;
+      await session.query(["ROLLBACK TO sierradb_probe"]);
+    }
+  }
+  return filled;
+}
+
+function lockedOf(token: string, { rows: [{ definition, filled }] }: Result): Locked {
+  return { stored: decodeStored(token, definition), filled: JSON.parse(String(filled)) };
+}
+
+async function rollBack<T>(session: Session, result: T): Promise<T> {
+  await session.query(["ROLLBACK"]);
+  return result;
+}
+
+function stateOf(error: unknown): string {
+  return String((error as DriverError).code);
 }

@@ -1,38 +1,48 @@
-import { checkHandler, checkKeys } from "../arguments.js";
-import { Call } from "../call.js";
-import { ExpiredError, hasCode, RetryTimeoutError, SierraError } from "../errors.js";
-import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
-import { filterArguments, followArguments, type Page, type Poller } from "../feed.js";
+import { checkFlag, checkHandler, checkKeys } from "../arguments.js";
+import type { CompleteFeed } from "../complete-feed.js";
+import { type Event, type NewEvent, READ_MODEL_FIELDS } from "../events.js";
+import { blockArguments, type Page, type Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { abortAfter, sleep } from "../signals.js";
 import type { Tracer } from "../tracing.js";
 import { Backoff } from "./backoff.js";
-import { type Change, type Checkpoint, RetryableError, type SchemaOptions } from "./checkpoint.js";
+import { type Change, type Checkpoint, RetryableError } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
-import { ExpiryDetector } from "./expiry.js";
+import { CheckpointGuard } from "./guard.js";
+import { checkNotErased, feedOf, type Reader } from "./history.js";
 import { limits } from "./limits.js";
+import { checkTables } from "./location.js";
 import * as messages from "./messages.js";
+import { PageSpan } from "./page-span.js";
 import {
   type Deletion,
   type Filter,
+  filterOf,
   isApplicationEvent,
   isDeletion,
-  withDeletions,
+  type Selection,
+  selectionOf,
 } from "./selection.js";
-import { filterVersionOf, hasPosition, isAtStart, isIncomplete, withFilterOf } from "./token.js";
+import { isAtStart } from "./token.js";
 
 const WARNING_INTERVAL_MS = 10_000;
 
-export interface ProjectOptions<E extends NewEvent, Db> extends SchemaOptions {
+export interface ProjectOptions<E extends NewEvent, Db> {
   /** Applies an event through `db`, which is inside the page's transaction. */
   handler: (db: Db, event: Exclude<Event<E>, { name: "$erased" }>) => unknown;
-  filter?: Filter;
-  /** Receives the erasures and trims of the selected streams. Adding it changes the filter. */
+  filter: Filter;
+  /**
+   * The tables that only this read model changes, written as in SQL. They must be in one schema,
+   * which also holds the checkpoint.
+   */
+  tables: readonly string[];
+  /**
+   * Receives the erasures and trims of the selected streams. With this handler, erased events are
+   * skipped. Adding it changes the filter.
+   */
   onDeletion?: (db: Db, tombstone: Deletion) => unknown;
-  /** Skips expired events instead of throwing `ExpiredError`. */
+  /** Skips expired and erased events instead of throwing `ExpiredError`. */
   allowExpired?: boolean;
-  /** If false, a missing table `sierradb_read_models` is an error. The default is true. */
-  createTable?: boolean;
   /** Returns once the read model has reached the end of the feed. Can throw `SupersededError`. */
   untilCaughtUp?: boolean;
   /** Stops the projection, which then returns normally. */
@@ -46,15 +56,11 @@ export interface ProjectOptions<E extends NewEvent, Db> extends SchemaOptions {
 export class Projection<E extends NewEvent> {
   private readonly cancel = new AbortController();
   private readonly checkpoint: Checkpoint;
-  private readonly filter: Filter;
+  private readonly selection: Selection;
+  private readonly reader: Reader;
+  private readonly feed: CompleteFeed;
   private readonly pollArguments: Command;
-  private readonly probeArguments: Command;
-  private readonly version: bigint;
-  private expiry: ExpiryDetector;
-  private hasTable = false;
-  private hasLoggedStart = false;
-  /** The higher filter version that the checkpoint has had. */
-  private supersededBy?: bigint;
+  private guard?: CheckpointGuard;
   private isCaughtUp = false;
   private warnedAt = -Infinity;
 
@@ -66,29 +72,15 @@ export class Projection<E extends NewEvent> {
     private readonly stop: AbortSignal,
     private readonly tracer?: Tracer,
   ) {
-    const { handler, onDeletion, filter = {}, createTable = true } = options;
-    checkKeys("the options", options, [
-      "handler",
-      "filter",
-      "onDeletion",
-      "allowExpired",
-      "schema",
-      "createTable",
-      "untilCaughtUp",
-      "signal",
-    ]);
-    checkKeys("the filter", filter, ["prefixes", "names", "filterVersion"]);
-    checkHandler("handler", handler);
-    if (onDeletion) checkHandler("onDeletion", onDeletion);
-    if (typeof createTable !== "boolean") throw new TypeError("createTable must be true or false");
-    this.checkpoint = checkpointOf(name, db, options, this.cancel.signal);
+    checkOptions(options);
+    const { handler, onDeletion, filter, allowExpired } = options;
+    this.selection = selectionOf("project", filter, Boolean(onDeletion));
+    this.checkpoint = checkpointOf(name, db, this.cancel.signal);
     checkSynchronous(this.checkpoint, [handler, onDeletion]);
-    this.filter = filter;
-    this.version = versionOf(filter);
-    const selection = onDeletion ? withDeletions(filter) : filter;
-    this.pollArguments = followArguments({ ...selection, name });
-    this.probeArguments = [...filterArguments(selection), "COUNT", "1", ...FEED_FIELDS];
-    this.expiry = new ExpiryDetector(filter.prefixes);
+    this.reader = { poller, name, allowExpired };
+    this.feed = feedOf(this.reader, this.selection);
+    const words = filterOf(this.selection);
+    this.pollArguments = [...words, ...blockArguments(), ...READ_MODEL_FIELDS, "NAME", name];
   }
 
   async run(): Promise<void> {
@@ -101,178 +93,102 @@ export class Projection<E extends NewEvent> {
       unsubscribe();
       this.poller.disconnect();
     }
-    if (this.supersededBy !== undefined) await this.standBy(this.supersededBy);
+    if (this.guard?.supersededBy !== undefined) await this.standBy(this.guard.supersededBy);
   }
 
   private get isFinished(): boolean {
-    if (this.stop.aborted || this.supersededBy !== undefined) return true;
+    if (this.stop.aborted || this.guard?.supersededBy !== undefined) return true;
     return this.isCaughtUp && Boolean(this.options.untilCaughtUp);
   }
 
   private async applyPages(): Promise<void> {
+    const { checkpoint, reader, selection, options, stop } = this;
     const backoff = new Backoff();
     let token: string | undefined;
     while (!this.isFinished) {
       try {
-        if (!this.hasTable) await this.openTable();
-        token ??= await this.readToken();
-        if (token !== undefined && !this.isFinished) token = await this.continueAfter(token);
+        this.guard ??= await CheckpointGuard.create(
+          checkpoint,
+          reader,
+          selection,
+          options.tables,
+          stop,
+        );
+        token ??= await this.guard.findToken();
+        if (token !== undefined) token = await this.applyPageAfter(token, this.guard);
         backoff.restart();
       } catch (error) {
         if (!(error instanceof RetryableError)) throw error;
         token = undefined;
         this.warn(error);
-        await backoff.pause(this.stop);
+        await backoff.pause(stop);
       }
     }
   }
 
-  /** Only the start of a call creates the table. Later, a new table would repeat all events. */
-  private async openTable(): Promise<void> {
-    const { createTable = true, schema } = this.options;
-    let location = await this.checkpoint.findTable();
-    if (!location && createTable) {
-      await this.checkpoint.createTable();
-      location = await this.checkpoint.findTable();
-    }
-    if (!location) throw messages.tableRequired(this.name, schema);
-    messages.warnIfShared(this.name, location);
-    this.hasTable = true;
-  }
-
-  /** Returns the stored token. Every read passes here, so that no higher version goes unnoticed. */
-  private async readToken(): Promise<string | undefined> {
-    const token = await this.checkpoint.read();
-    if (token === undefined) await this.checkpoint.insert();
-    else if (filterVersionOf(token) > this.version) this.supersededBy = filterVersionOf(token);
-    return token;
-  }
-
-  /** Returns the stored token, or undefined if it must be read again. */
-  private async continueAfter(token: string): Promise<string | undefined> {
-    if (isIncomplete(token)) throw messages.incomplete(this.name);
-    if (isAtStart(token)) return this.startFromFirstEvent(token);
-    this.hasLoggedStart = false;
-    if (filterVersionOf(token) === this.version) return this.applyPageAfter(token);
-    await this.storeVersion(token);
-    return undefined;
-  }
-
-  private startFromFirstEvent(token: string): Promise<string | undefined> {
-    if (!this.hasLoggedStart) messages.logStart(this.name);
-    this.hasLoggedStart = true;
-    this.expiry = new ExpiryDetector(this.filter.prefixes);
-    return this.applyPageAfter(token);
-  }
-
-  private async applyPageAfter(token: string): Promise<string | undefined> {
-    const page = await this.fetch(token, async () => {
-      const page = await this.poll(token, this.pollArguments);
-      if (page?.expired && !this.options.allowExpired) await this.checkExpiry(token, page);
-      return page;
-    });
+  /** Returns the stored token, or undefined if it must be found again. */
+  private async applyPageAfter(token: string, guard: CheckpointGuard): Promise<string | undefined> {
+    const page = await guard.fetch(token, () => this.poll(token));
     if (!page) return undefined;
     const isStored =
       page.token === token
-        ? (await this.readToken()) === token // the database may have been restored
-        : await this.checkpoint.advance(token, page.token, this.changesOf(page));
+        ? await guard.isStored(token) // the database may have been restored
+        : await this.commit(token, page, guard);
     this.isCaughtUp = isStored && page.caughtUp;
     return isStored ? page.token : undefined;
   }
 
-  /**
-   * Supersedes the older instances. A page could lose every race against a busy instance, so this
-   * transaction converts whichever token it finds. The poll only supplies the filter's hash.
-   */
-  private async storeVersion(token: string): Promise<void> {
-    const page = await this.fetch(token, () => this.poll(token, this.probeArguments));
-    if (!page) return;
-    await this.checkpoint.replace((current) =>
-      hasPosition(current) && filterVersionOf(current) < this.version
-        ? withFilterOf(page.token, current)
-        : current,
-    );
+  private async poll(token: string): Promise<Page | undefined> {
+    const after = isAtStart(token) ? "" : token;
+    const page = await this.feed.pollAfter(after, this.pollArguments, this.stop);
+    if (page) checkNotErased(this.reader, this.selection, page.events);
+    return page;
+  }
+
+  private async commit(token: string, page: Page, guard: CheckpointGuard): Promise<boolean> {
+    const { tracer, name, checkpoint } = this;
+    const changes = page.events.flatMap((event) => {
+      const handler = this.handlerOf(event) as Change["handler"] | undefined;
+      return handler ? [{ event, handler }] : [];
+    });
+    const span = tracer && new PageSpan(tracer, name, changes, checkpoint.awaitsHandlers);
+    try {
+      return await guard.advance(token, page.token, this.untilStopped(span?.changes ?? changes));
+    } catch (error) {
+      if (!this.stop.aborted) span?.recordFailure(error);
+      throw error;
+    } finally {
+      span?.end();
+    }
+  }
+
+  /** Yields the changes one by one, so that a stop rolls the page back before the next event. */
+  private *untilStopped(changes: readonly Change[]): Generator<Change> {
+    for (const change of changes) {
+      if (this.stop.aborted) throw new RetryableError("the projection has stopped");
+      yield change;
+    }
+  }
+
+  private handlerOf(event: Event): unknown {
+    const { handler, onDeletion } = this.options;
+    if (isApplicationEvent(event, this.selection)) return handler;
+    return onDeletion && isDeletion(event) ? onDeletion : undefined;
   }
 
   /** Waits for the stop. Continuing would skip the events that only the newer release knows. */
   private async standBy(storedVersion: bigint): Promise<void> {
-    if (this.options.untilCaughtUp) {
-      throw messages.superseded(this.name, this.version, storedVersion);
-    }
+    const { version } = this.selection;
+    if (this.options.untilCaughtUp) throw messages.superseded(this.name, version, storedVersion);
     let warnedAt = -Infinity;
     while (!this.stop.aborted) {
       this.checkpoint.checkOpen();
       if (performance.now() - warnedAt >= limits.supersededWarningIntervalMs) {
         warnedAt = performance.now();
-        messages.warnSuperseded(this.name, this.version, storedVersion);
+        messages.warnSuperseded(this.name, version, storedVersion);
       }
       await sleep(limits.closedCheckIntervalMs, this.stop);
     }
-  }
-
-  private poll(token: string, words: Command): Promise<Page | undefined> {
-    return this.poller.pollAfter(isAtStart(token) ? "" : token, words, this.stop);
-  }
-
-  /** Runs a request for the page after a token. An error counts only if the token is still stored. */
-  private async fetch(
-    token: string,
-    request: () => Promise<Page | undefined>,
-  ): Promise<Page | undefined> {
-    try {
-      return await request();
-    } catch (error) {
-      if (error instanceof RetryTimeoutError) return undefined; // the projection has stopped
-      this.expiry = new ExpiryDetector(this.filter.prefixes); // the store may have been restored
-      // For example, another instance has applied the events before they expired.
-      if ((await this.readToken()) !== token) return undefined;
-      throw this.withRemedy(error);
-    }
-  }
-
-  private async checkExpiry(token: string, page: Page): Promise<void> {
-    const source = this.poller.channel.connection();
-    const call = new Call(this.poller.channel, this.stop);
-    const loss = await this.expiry.describeLoss(call, token, page).finally(() => call.end());
-    // Only the node that has returned the page is certain to have its tombstones.
-    if (!source.isReady) throw new RetryableError("a failover during the check for expired events");
-    if (loss) {
-      throw new ExpiredError(
-        `EXPIRED the read model ${this.name} has stopped, because ${loss}. To continue without these events, pass allowExpired`,
-      );
-    }
-  }
-
-  /** Yields the changes one by one, so that a stop rolls the page back before the next event. */
-  private *changesOf(page: Page): Generator<Change> {
-    for (const event of page.events) {
-      const handler = this.handlerOf(event);
-      if (!handler) continue;
-      if (this.stop.aborted) throw new RetryableError("the projection has stopped");
-      yield { event, handler: this.withSpan(handler as Change["handler"]) };
-    }
-  }
-
-  private withSpan(handler: Change["handler"]): Change["handler"] {
-    const { tracer, name } = this;
-    if (!tracer) return handler;
-    return this.checkpoint.awaitsHandlers
-      ? (db, event) => tracer.process(name, event, () => handler(db, event))
-      : (db, event) => tracer.processSynchronously(name, event, () => handler(db, event));
-  }
-
-  private handlerOf(event: Event): unknown {
-    const { handler, onDeletion } = this.options;
-    if (isApplicationEvent(event, this.filter)) return handler;
-    return onDeletion && isDeletion(event) ? onDeletion : undefined;
-  }
-
-  private withRemedy(cause: unknown): unknown {
-    if (hasCode(cause, "DIVERGED")) return messages.diverged(this.name, cause);
-    if (hasCode(cause, "INVALIDARG") && cause.message.includes("another filter")) {
-      return messages.anotherFilter(this.name, cause);
-    }
-    return cause;
   }
 
   private warn(error: RetryableError): void {
@@ -283,8 +199,18 @@ export class Projection<E extends NewEvent> {
   }
 }
 
-function versionOf({ filterVersion }: Filter): bigint {
-  const text = String(filterVersion || 0);
-  if (/^\d+$/.test(text)) return BigInt(text);
-  throw new SierraError(`INVALIDARG filterVersion must be a whole number, but is ${text}`);
+function checkOptions<E extends NewEvent>(options: ProjectOptions<E, never>): void {
+  checkTables("project", options, true);
+  checkKeys("the options", options, [
+    "handler",
+    "filter",
+    "tables",
+    "onDeletion",
+    "allowExpired",
+    "untilCaughtUp",
+    "signal",
+  ]);
+  checkHandler("handler", options.handler);
+  if (options.onDeletion) checkHandler("onDeletion", options.onDeletion);
+  checkFlag("allowExpired", options.allowExpired);
 }

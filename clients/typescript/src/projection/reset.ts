@@ -1,66 +1,144 @@
-import { checkHandler, checkKeys } from "../arguments.js";
-import { RetryTimeoutError } from "../errors.js";
+import { checkFlag, checkHandler, checkKeys } from "../arguments.js";
+import { ExpiredError, RetryTimeoutError } from "../errors.js";
+import type { NewEvent } from "../events.js";
+import type { Poller } from "../feed.js";
+import { LinkedController } from "../signals.js";
 import { Backoff } from "./backoff.js";
-import { type Checkpoint, RetryableError, type SchemaOptions } from "./checkpoint.js";
+import { type Checkpoint, type Location, RetryableError, type Stored } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
+import { checkNotErased, type Reader, Scan } from "./history.js";
 import { limits } from "./limits.js";
-import { nothingToReset, warnIfShared } from "./messages.js";
-import { rewound } from "./token.js";
+import { checkTables, findCheckpoint, locateTables, type TableOptions } from "./location.js";
+import { nothingToReset, superseded } from "./messages.js";
+import { type Filter, isSameSelection, type Selection, selectionOf } from "./selection.js";
+import { filterVersionOf, startOf } from "./token.js";
 
-export interface ResetOptions extends SchemaOptions {
-  /** Cancels the call. By default, the retries end after 30 seconds, and `clear` has no limit. */
+/** What a read model may need if its checkpoint has no definition. */
+const ALL_EVENTS: Selection = { names: [], prefixes: [], version: 0n, hasOnDeletion: false };
+
+export interface ResetOptions extends TableOptions {
+  /** Replaces the stored filter. With `tables`, also creates a checkpoint that was lost. */
+  filter?: Filter;
+  /** Clears the read model although events that it may need have expired or were erased. */
+  allowExpired?: boolean;
+  /** Cancels the call. By default, each step retries for 30 seconds, and `clear` has no limit. */
   signal?: AbortSignal;
 }
 
-export async function resetReadModel(
-  name: string,
-  db: Database,
-  clear: (db: unknown) => unknown,
-  options: ResetOptions,
-): Promise<void> {
-  checkKeys("the options", options, ["schema", "signal"]);
-  checkHandler("clear", clear);
-  const { schema, signal = new AbortController().signal } = options;
-  const checkpoint = checkpointOf(name, db, options, signal);
-  checkSynchronous(checkpoint, [clear]);
-  const retries = new Retries(options.signal ?? AbortSignal.timeout(limits.resetMs));
+/** Rewinds a read model, unless the store lacks events to rebuild it. */
+export class Reset {
+  private readonly checkpoint: Checkpoint;
+  private readonly reader: Reader;
+  private readonly given?: Selection;
+  private mayBeCommitted = false;
 
-  const location = await retries.run(() => checkpoint.findTable());
-  if (!location) throw nothingToReset(name, schema);
-  warnIfShared(name, location);
-  const token = await retries.run(() => rewind(checkpoint, clear, retries));
-  if (token === undefined) throw nothingToReset(name, location.schema);
-}
+  /** `closing` ends the check of the store's history. */
+  constructor(
+    poller: Poller<NewEvent>,
+    private readonly name: string,
+    db: Database,
+    private readonly clear: (db: unknown) => unknown,
+    private readonly options: ResetOptions,
+    private readonly closing: AbortSignal,
+  ) {
+    checkTables("reset", options);
+    checkKeys("the options", options, ["tables", "filter", "allowExpired", "signal"]);
+    checkHandler("clear", clear);
+    const { filter, allowExpired, signal = new AbortController().signal } = options;
+    checkFlag("allowExpired", allowExpired);
+    this.given = filter === undefined ? undefined : selectionOf("reset", filter);
+    this.checkpoint = checkpointOf(name, db, signal);
+    checkSynchronous(this.checkpoint, [clear]);
+    this.reader = { poller, name, allowExpired };
+  }
 
-function rewind(
-  checkpoint: Checkpoint,
-  clear: (db: unknown) => unknown,
-  retries: Retries,
-): Promise<string | undefined> {
-  return checkpoint.replace(rewound, (db) => {
-    retries.mayBeCommitted = true;
-    return clear(db);
-  });
-}
+  async run(): Promise<void> {
+    for (;;) {
+      const { location, stored } = await this.retry(() => this.find());
+      const selection = this.selectionAfter(stored);
+      if (!this.options.allowExpired) await this.checkHistory(selection ?? ALL_EVENTS);
+      if (await this.retry(() => this.rewind(location, selection))) return;
+    }
+  }
 
-/** Repeats operations after temporary failures, until a signal aborts. */
-class Retries {
-  mayBeCommitted = false;
+  private async find(): Promise<{ location: Location; stored?: Stored }> {
+    const { checkpoint } = this;
+    const { tables } = this.options;
+    if (tables) {
+      const location = await locateTables(checkpoint, tables);
+      return { location, stored: await checkpoint.read(location.schema) };
+    }
+    const found = await findCheckpoint(checkpoint, undefined);
+    if (!found) throw nothingToReset(this.name);
+    return found;
+  }
 
-  constructor(private readonly limit: AbortSignal) {}
+  /** Returns the filter of the rebuild, if it is known. Throws if the reset is not possible. */
+  private selectionAfter(stored: Stored | undefined): Selection | undefined {
+    const { given, name } = this;
+    if (!stored && !(given && this.options.tables)) throw nothingToReset(name);
+    if (!given) return stored?.definition;
+    const version = filterVersionOf(stored?.token ?? "");
+    if (version > given.version) throw superseded(name, given.version, version);
+    return { ...given, hasOnDeletion: stored?.definition?.hasOnDeletion ?? false };
+  }
 
-  async run<T>(operation: () => Promise<T>): Promise<T> {
+  /** Transfers only the erased events. Each page also reports the expired events that it skips. */
+  private async checkHistory(selection: Selection): Promise<void> {
+    const scan = new Scan(this.reader, selection, []);
+    try {
+      for (;;) {
+        const limit = new LinkedController(this.closing, this.newLimit());
+        const page = await scan.next(limit.signal).finally(() => limit.unlink());
+        if (!page) throw new RetryTimeoutError(this.mayBeCommitted, limit.signal.reason);
+        checkNotErased(this.reader, selection, page.events);
+        if (page.caughtUp) return;
+      }
+    } catch (error) {
+      if (!(error instanceof ExpiredError)) throw error;
+      throw new ExpiredError(`${error.message}. Nothing was cleared`);
+    } finally {
+      this.reader.poller.disconnect();
+    }
+  }
+
+  /** Returns false if a deployment has changed the filter since its history was checked. */
+  private async rewind(location: Location, checked: Selection | undefined): Promise<boolean> {
+    const token = await this.checkpoint.replace(
+      location,
+      ({ stored }) => {
+        const selection = this.selectionAfter(stored);
+        if (!isSameSelection(selection, checked)) return undefined;
+        const version = selection?.version ?? filterVersionOf(stored?.token ?? "");
+        const areTablesKnown = location.tables.length > 0;
+        return { token: startOf(version), selection: areTablesKnown ? selection : undefined };
+      },
+      (db) => {
+        this.mayBeCommitted = true;
+        return this.clear(db);
+      },
+    );
+    return token !== undefined;
+  }
+
+  /** Repeats an operation after temporary failures of the database. */
+  private async retry<T>(operation: () => Promise<T>): Promise<T> {
+    const limit = this.newLimit();
     const backoff = new Backoff();
     let failure: unknown;
-    while (!this.limit.aborted) {
+    while (!limit.aborted) {
       try {
         return await operation();
       } catch (error) {
         if (!(error instanceof RetryableError)) throw error;
         failure = error.cause;
-        await backoff.pause(this.limit);
+        await backoff.pause(limit);
       }
     }
-    throw new RetryTimeoutError(this.mayBeCommitted, failure ?? this.limit.reason);
+    throw new RetryTimeoutError(this.mayBeCommitted, failure ?? limit.reason);
+  }
+
+  private newLimit(): AbortSignal {
+    return this.options.signal ?? AbortSignal.timeout(limits.resetMs);
   }
 }

@@ -1,4 +1,4 @@
-import { ProjectionError } from "../errors.js";
+import { isDeepStrictEqual } from "node:util";
 import {
   causesOf,
   type Change,
@@ -6,48 +6,37 @@ import {
   COLUMNS,
   type DriverError,
   type Location,
-  MissingTableError,
-  quoteIdentifier,
+  type Locked,
+  qualify,
+  type Replacement,
   RetryableError,
-  TABLE,
-  tableIn,
+  type Step,
+  type StepResult,
+  type Stored,
+  type Table,
 } from "./checkpoint.js";
-import { checkpointChanged, tableVanished } from "./messages.js";
+import {
+  decodeStored,
+  type Definition,
+  DEFINITION_PREFIX,
+  encodeDefinition,
+} from "./definition.js";
+import { checkpointChanged, handlerFailed } from "./messages.js";
+import { findFilled, findSchemas, findTable } from "./sqlite-catalog.js";
+import { run, select, type SqliteDatabase } from "./sqlite-driver.js";
 import { markedIncomplete } from "./token.js";
 
 const SQLITE_BUSY = 5;
 const SQLITE_LOCKED = 6;
 
-/** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
-export interface SqliteDatabase {
-  readonly isTransaction?: boolean;
-  readonly inTransaction?: boolean;
-  exec(sql: string): unknown;
-  prepare(sql: string): unknown;
-}
-
-interface Statement {
-  get(...values: string[]): object | undefined;
-  run(...values: string[]): { changes: number | bigint };
-}
-
-export function isSqlite(db: object): db is SqliteDatabase {
-  return "prepare" in db && ("isTransaction" in db || "inTransaction" in db);
-}
-
 /** Never yields during a transaction, so other code can share the connection. */
 export class SqliteCheckpoint implements Checkpoint {
   readonly awaitsHandlers = false;
 
-  private readonly table: string;
-
   constructor(
     private readonly db: SqliteDatabase,
-    private readonly name: string,
-    private readonly schema = "main",
-  ) {
-    this.table = tableIn(schema);
-  }
+    readonly name: string,
+  ) {}
 
   reserveConnection(): () => void {
     return () => {};
@@ -59,50 +48,62 @@ export class SqliteCheckpoint implements Checkpoint {
     if ((isOpen ?? open) === false) throw new Error("the database is not open");
   }
 
-  async findTable(): Promise<Location | undefined> {
-    const select = `SELECT 1 FROM ${quoteIdentifier(this.schema)}.sqlite_master WHERE name = ?`;
-    try {
-      const row = this.transact("DEFERRED", () => this.get(select, TABLE));
-      return row && { schema: this.schema };
-    } catch (error) {
-      if (error instanceof MissingTableError) return undefined; // no such database is attached
-      throw error;
-    }
+  async resolve(names: readonly string[]): Promise<(Table | undefined)[]> {
+    return this.transact("DEFERRED", () => names.map((name) => findTable(this.db, name)));
   }
 
-  async createTable(): Promise<void> {
-    this.transact("IMMEDIATE", () =>
-      this.db.exec(`CREATE TABLE IF NOT EXISTS ${this.table} ${COLUMNS}`),
-    );
+  async searchPath(): Promise<{ schema: string; isCurrent: boolean }[]> {
+    const schemas = await this.readableSchemas();
+    return schemas.map((schema) => ({ schema, isCurrent: schema === "main" }));
   }
 
-  async read(): Promise<string | undefined> {
-    return this.transact("DEFERRED", () => this.selectToken());
+  async readableSchemas(): Promise<string[]> {
+    return this.transact("DEFERRED", () => findSchemas(this.db));
   }
 
-  async insert(): Promise<void> {
-    const insert = `INSERT INTO ${this.table} (name, token) VALUES (?, '') ON CONFLICT DO NOTHING`;
-    this.transact("IMMEDIATE", () => this.run(insert, this.name));
+  async read(schema: string): Promise<Stored | undefined> {
+    return this.transact("DEFERRED", () => unlessMissing(() => this.selectStored(schema)));
   }
 
-  async advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean> {
-    return this.transact("IMMEDIATE", () =>
-      this.updateAround(from, to, () => {
-        for (const change of changes) this.apply(change);
-      }),
-    );
+  async advance(location: Location, { from, to, changes, admits }: Step): Promise<StepResult> {
+    return this.transact("IMMEDIATE", () => {
+      const found = unlessMissing(() => this.probe(location));
+      if (found && found.stored?.token !== from) return "overtaken";
+      const definition = found?.stored?.definition;
+      if (!found || !definition || !admits(found)) return "refused";
+      let hasChanges = false;
+      this.updateAround(location.schema, to, () => {
+        for (const change of changes) {
+          hasChanges = true;
+          this.apply(change);
+        }
+      });
+      const filled = hasChanges ? findFilled(this.db, location) : definition.filled;
+      if (!isDeepStrictEqual(filled, definition.filled)) {
+        this.storeDefinition(location.schema, { ...definition, filled });
+      }
+      return "committed";
+    });
   }
 
   async replace(
-    replacementOf: (token: string) => string,
+    location: Location,
+    decide: (found: Locked) => Replacement | undefined,
     clear?: (db: unknown) => unknown,
   ): Promise<string | undefined> {
+    const { schema, tables } = location;
     return this.transact("IMMEDIATE", () => {
-      const token = this.selectToken();
-      if (token === undefined) return undefined;
-      const replacement = replacementOf(token);
-      this.updateAround(token, replacement, () => this.checkHandlerResult(clear?.(this.db)));
-      return replacement;
+      const stored = unlessMissing(() => this.selectStored(schema));
+      const replacement = decide({ stored, filled: findFilled(this.db, location) });
+      if (!replacement) return undefined;
+      const { token, selection } = replacement;
+      if (!stored) this.db.exec(`CREATE TABLE IF NOT EXISTS ${qualify(schema)} ${COLUMNS}`);
+      this.updateAround(schema, token, () => this.checkHandlerResult(clear?.(this.db)));
+      if (selection) {
+        const filled = findFilled(this.db, location);
+        this.storeDefinition(schema, { ...selection, tables, filled });
+      }
+      return token;
     });
   }
 
@@ -110,27 +111,42 @@ export class SqliteCheckpoint implements Checkpoint {
     return Boolean(this.db.isTransaction ?? this.db.inTransaction);
   }
 
-  private selectToken(): string | undefined {
-    const row = this.get(`SELECT token FROM ${this.table} WHERE name = ?`, this.name);
-    const [token] = Object.values(row ?? {}); // a connection can return rows as arrays
-    return token as string | undefined;
+  private probe(location: Location): Locked {
+    return { stored: this.selectStored(location.schema), filled: findFilled(this.db, location) };
   }
 
-  /** Replaces the token `from`. While the handlers run, the row is marked as incomplete. */
-  private updateAround(from: string, to: string, runHandlers: () => void): boolean {
-    const update = `UPDATE ${this.table} SET token = ? WHERE name = ? AND token = ?`;
-    const incomplete = markedIncomplete(to);
-    if (!this.run(update, incomplete, this.name, from)) return false;
+  private selectStored(schema: string): Stored | undefined {
+    const table = qualify(schema);
+    const sql = `SELECT token, (SELECT token FROM ${table} WHERE name = ?) AS definition
+      FROM ${table} WHERE name = ?`;
+    const [row] = select(this.db, sql, DEFINITION_PREFIX + this.name, this.name);
+    return row && decodeStored(row[0], row[1]);
+  }
+
+  private storeDefinition(schema: string, definition: Definition): void {
+    this.storeRow(schema, DEFINITION_PREFIX + this.name, encodeDefinition(definition));
+  }
+
+  private storeRow(schema: string, name: string, token: string): void {
+    const upsert = `INSERT INTO ${qualify(schema)} (name, token) VALUES (?, ?)
+      ON CONFLICT (name) DO UPDATE SET token = excluded.token`;
+    run(this.db, upsert, name, token);
+  }
+
+  /** Stores a token. While the handlers run, the row is marked as incomplete. */
+  private updateAround(schema: string, token: string, runHandlers: () => void): void {
+    const incomplete = markedIncomplete(token);
+    this.storeRow(schema, this.name, incomplete);
     runHandlers();
-    if (!this.run(update, to, this.name, incomplete)) throw checkpointChanged(this.name);
-    return true;
+    const update = `UPDATE ${qualify(schema)} SET token = ? WHERE name = ? AND token = ?`;
+    if (!run(this.db, update, token, this.name, incomplete)) throw checkpointChanged(this.name);
   }
 
   private apply({ event, handler }: Change): void {
     try {
       this.checkHandlerResult(handler(this.db, event));
     } catch (error) {
-      throw new ProjectionError(this.name, event, error);
+      throw handlerFailed(this.name, event, error);
     }
   }
 
@@ -155,23 +171,15 @@ export class SqliteCheckpoint implements Checkpoint {
       throw causesOf(error).some(isBusy) ? new RetryableError(error) : error;
     }
   }
+}
 
-  private get(sql: string, ...values: string[]): object | undefined {
-    return this.execute(sql, (statement) => statement.get(...values));
-  }
-
-  /** Returns whether the statement has changed a row. */
-  private run(sql: string, ...values: string[]): boolean {
-    return this.execute(sql, (statement) => statement.run(...values).changes > 0);
-  }
-
-  private execute<T>(sql: string, step: (statement: Statement) => T): T {
-    try {
-      return step(this.db.prepare(sql) as Statement);
-    } catch (error) {
-      const isMissing = (error as DriverError).message?.startsWith("no such table");
-      throw isMissing ? tableVanished(this.name, this.schema, error) : error;
-    }
+/** Returns undefined if a statement names a table that does not exist. */
+function unlessMissing<T>(query: () => T): T | undefined {
+  try {
+    return query();
+  } catch (error) {
+    if ((error as DriverError).message?.startsWith("no such table")) return undefined;
+    throw error;
   }
 }
 

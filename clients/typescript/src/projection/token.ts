@@ -28,9 +28,9 @@ export function hasPosition(token: string): boolean {
   return !isAtStart(token) && !isIncomplete(token);
 }
 
-/** Returns the token before the first event, with the same filter version. */
-export function rewound(token: string): string {
-  return suffixOf(token);
+/** Returns the token before the first event. */
+export function startOf(filterVersion: bigint): string {
+  return filterVersion > 0n ? `.${filterVersion}` : "";
 }
 
 /** Returns the mark of a partly committed page, with the same filter version. */

@@ -10,6 +10,9 @@ const PARTITION_SHIFT = 46n;
 /** A tombstone with the fields of its payload. All ranges are inclusive. */
 export type Tombstone = {
   sequence: number;
+  time: number;
+  /** The latest time of the expired events. */
+  latest_time?: number;
   first_sequence: number;
   last_sequence: number;
   snapshots_end?: number;
@@ -31,9 +34,9 @@ export async function* scanTombstones(
   for (let count = 1; ; count = PAGE_SIZE) {
     const command = ["ESCAN", TOMBSTONE_STREAM, newest, "-", "COUNT", `${count}`, ...options];
     const rows = await readRows(call, command);
-    for (const [, name, payload, , , , , sequence] of rows) {
+    for (const [, name, payload, , , time, , sequence] of rows) {
       if (sequence < start) return;
-      yield { ...JSON.parse(String(payload)), name: String(name), sequence };
+      yield { ...JSON.parse(String(payload)), name: String(name), time, sequence };
     }
     const oldestVersion = rows.at(-1)?.[0] ?? 0;
     if (oldestVersion === 0) return;

@@ -2,16 +2,17 @@ import { checkTimeout } from "../arguments.js";
 import type { Position } from "../batch.js";
 import { ReadModelTimeoutError } from "../errors.js";
 import { LinkedController, unlessAborted } from "../signals.js";
-import { RetryableError, type SchemaOptions } from "./checkpoint.js";
+import { RetryableError } from "./checkpoint.js";
 import type { Database } from "./database.js";
 import { limits } from "./limits.js";
+import { checkTables, type TableOptions } from "./location.js";
 import { diverged } from "./messages.js";
 import { hasPosition } from "./token.js";
 import { type DivergenceCheck, type Reading, Watch } from "./watch.js";
 
 const DEFAULT_TIMEOUT_MS = 5000;
 
-export interface WaitOptions extends SchemaOptions {
+export interface WaitOptions extends TableOptions {
   /** The default is 5,000. */
   timeoutMs?: number;
   /** Ends the wait before the timeout. */
@@ -31,10 +32,11 @@ export async function waitForReadModel(
   options: WaitOptions,
 ): Promise<void> {
   if (typeof options !== "object") throw new TypeError("pass the timeout as { timeoutMs }");
+  checkTables("waitFor", options);
   const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
   checkTimeout("timeoutMs", timeoutMs);
   const targets = targetsOf(outcome);
-  const watch = Watch.join(name, db, options);
+  const watch = Watch.join(name, db, options.tables);
   const limit = new LinkedController(signal);
   const timer = setTimeout(() => limit.abort(new Error(`${timeoutMs} ms have passed`)), timeoutMs);
   try {
@@ -61,7 +63,9 @@ class Waiter {
     while (!limit.aborted) {
       try {
         reading = await unlessAborted(this.watch.next(), limit);
-        failure = reading ? undefined : "the database has no read model of this name";
+        failure = reading
+          ? undefined
+          : "the database has no checkpoint of this name beside the read model's tables";
       } catch (error) {
         if (limit.aborted) break;
         if (!(error instanceof RetryableError)) throw error;

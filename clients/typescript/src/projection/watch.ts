@@ -1,6 +1,7 @@
 import { sleep } from "../signals.js";
-import { type Checkpoint, MissingTableError, type SchemaOptions } from "./checkpoint.js";
+import type { Checkpoint } from "./checkpoint.js";
 import { checkpointOf, type Database } from "./database.js";
+import { findCheckpoint } from "./location.js";
 import { positionsOf } from "./token.js";
 
 const FIRST_PAUSE_MS = 2;
@@ -31,7 +32,8 @@ const watchesOfDatabases = new WeakMap<Database, Map<string, Watch>>();
 /** Polls a checkpoint, one poll at a time, for all calls that wait for the read model. */
 export class Watch {
   private waiters = 0;
-  private hasTable = false;
+  /** Where the checkpoint was found. */
+  private schema?: string;
   private pauseMs = 0;
   private pause?: AbortController;
   /** The poll that has not begun yet. */
@@ -41,19 +43,20 @@ export class Watch {
 
   private constructor(
     private readonly checkpoint: Checkpoint,
+    private readonly tables: readonly string[] | undefined,
     private readonly forget: () => void,
   ) {}
 
   /** Adds a waiter, which must call `leave`. */
-  static join(name: string, db: Database, options: SchemaOptions): Watch {
+  static join(name: string, db: Database, tables?: readonly string[]): Watch {
     // No waiter may interrupt a poll, which has its own time limits.
-    const checkpoint = checkpointOf(name, db, options, new AbortController().signal);
+    const checkpoint = checkpointOf(name, db, new AbortController().signal);
     const watches = watchesOfDatabases.get(db) ?? new Map<string, Watch>();
     watchesOfDatabases.set(db, watches);
-    const key = JSON.stringify([name, options.schema]);
+    const key = JSON.stringify([name, tables]);
     const watch: Watch =
       watches.get(key) ??
-      new Watch(checkpoint, () => watches.get(key) === watch && watches.delete(key));
+      new Watch(checkpoint, tables, () => watches.get(key) === watch && watches.delete(key));
     watches.set(key, watch);
     watch.waiters++;
     watch.hurry();
@@ -62,7 +65,7 @@ export class Watch {
 
   leave(): void {
     if (--this.waiters > 0) return;
-    this.hasTable = false;
+    this.schema = undefined;
     this.hurry();
     void this.polled.then(() => this.waiters === 0 && this.forget());
   }
@@ -93,12 +96,10 @@ export class Watch {
   }
 
   private async readToken(): Promise<string | undefined> {
-    try {
-      this.hasTable ||= (await this.checkpoint.findTable()) !== undefined;
-      return this.hasTable ? await this.checkpoint.read() : undefined;
-    } catch (error) {
-      if (error instanceof MissingTableError) return undefined;
-      throw error;
-    }
+    if (this.schema !== undefined) return (await this.checkpoint.read(this.schema))?.token;
+    const found = await findCheckpoint(this.checkpoint, this.tables);
+    // The next waiter looks again.
+    if (this.waiters > 0) this.schema = found?.location.schema;
+    return found?.stored.token;
   }
 }
