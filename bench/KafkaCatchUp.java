@@ -86,6 +86,8 @@ public final class KafkaCatchUp {
         settings.put("connector.class", "io.sierra.kafka.SierraSourceConnector");
         settings.put("sierra.addresses", store);
         settings.put("topic", topic);
+        settings.put("value.converter", "org.apache.kafka.connect.converters.ByteArrayConverter");
+        settings.put("exactly.once.support", "requested"); // the worker's setting decides
         producerSettings.forEach((name, value) -> settings.put("producer.override." + name, value));
         request("PUT", topic + "/config", new ObjectMapper().writeValueAsString(settings));
         Duration elapsed = timeToFill(partitionsOf(topic));

@@ -15,9 +15,10 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Warns, or fails the connector's task, if events of the selected streams expired before they could
- * be published. The server flags a feed page that skips expired events of any stream, so the check
- * reads the tombstones (deletion records) to see which streams were affected. Not thread-safe.
+ * Fails the connector's task if events of the selected streams expired before they could be
+ * published, or logs the gap if the settings accept it. The server flags a feed page that skips
+ * expired events of any stream, so the check reads the tombstones (deletion records) to see which
+ * streams were affected. Not thread-safe.
  */
 final class ExpiredEventsCheck {
     private static final int MAX_LISTED_STREAMS = 20;
@@ -25,10 +26,9 @@ final class ExpiredEventsCheck {
     private final SierraClient client;
     private final SourceConfig config;
     private final WarningSink warnings;
-    private final OncePerMinuteLimiter unexplainedWarnings =
-            new OncePerMinuteLimiter(System::nanoTime);
     private final Map<Integer, Partition> partitions = new HashMap<>();
     private long checkedPages;
+    private boolean hasReportedUnexplained;
 
     private record Partition(TombstoneReader tombstones, MissedExpiredEventDetector detector) {}
 
@@ -52,9 +52,9 @@ final class ExpiredEventsCheck {
         Set<String> missed = missedStreams(gaps);
         if (!missed.isEmpty()) {
             reportMissed(missed);
-        } else if (gaps.stream().noneMatch(this::isExplained) && unexplainedWarnings.isDue()) {
+        } else if (gaps.stream().noneMatch(this::isExplained) && !hasReportedUnexplained) {
             reportUnexplained();
-            unexplainedWarnings.onDone();
+            hasReportedUnexplained = true;
         }
     }
 

@@ -75,7 +75,7 @@ record FeedEvent(
         return SystemStreamKind.ofEvent(stream, name, metadata, isErased());
     }
 
-    /** Parses the payload of a tombstone. */
+    /** Parses the payload of a tombstone or receipt. */
     Map<String, String> payloadFields() {
         return MetadataJsonCodec.read(new String(payload, UTF_8));
     }

@@ -9,6 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +48,7 @@ final class FeedPoller implements AutoCloseable {
         } catch (TimeoutException e) {
             return List.of();
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof ConnectException failure
+            throw e.getCause() instanceof KafkaException failure
                     ? failure
                     : new ConnectException(e);
         }

@@ -29,21 +29,17 @@ final class FeedRequestSender {
 
     /** Requests an empty page, whose token has the filter hash and the partition count. */
     CompletableFuture<FeedPage> latest() {
-        return checkTombstoneAccess().thenCompose(unused -> send("FROM", "LATEST"));
+        return send("FROM", "LATEST");
     }
 
-    /** Without {@code ERASURES}, the server silently omits tombstones that the user cannot read. */
-    private CompletableFuture<RespValue> checkTombstoneAccess() {
-        if (!config.publishesDeletions()
-                || !config.getList(SourceConfig.STREAM_PREFIXES).isEmpty()) {
-            return CompletableFuture.completedFuture(new RespValue.Null());
+    /** Fails with {@code NOPERM} unless the user can read all streams with these prefixes. */
+    CompletableFuture<RespValue> requireAccess(List<String> prefixes) {
+        List<Object> words = new ArrayList<>(List.of("FROM", "LATEST", "COUNT", 1, "ERASURES"));
+        for (String prefix : prefixes) {
+            // A prefix must not be empty, and only the rule for all streams covers the prefix "*".
+            words.addAll(List.of("STREAMPREFIX", prefix.isEmpty() ? "*" : prefix));
         }
-        return requireAccess(SystemStreamKind.ERASED.id());
-    }
-
-    /** Fails with {@code NOPERM} unless the user can read all streams with a prefix. */
-    CompletableFuture<RespValue> requireAccess(String prefix) {
-        return client.command("EFEED", "FROM", "LATEST", "STREAMPREFIX", prefix, "ERASURES");
+        return client.command("EFEED", words.toArray());
     }
 
     CompletableFuture<FeedPage> after(FeedToken token, boolean blocks) {

@@ -1,72 +1,68 @@
 package io.sierra.kafka;
 
-import java.util.HashSet;
-import java.util.Set;
+import static java.util.stream.Collectors.joining;
+
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
-/**
- * Warns if the user cannot read all selected streams, because the feed omits such streams silently.
- * The check repeats, since a permission can be revoked while the task runs. Not thread-safe.
- */
+/** Fails unless the user can read all selected streams, because the feed omits others silently. */
 final class PermissionCheck {
     /** The end of a prefix, from the first character that is not literal in an ACL rule. */
     private static final Pattern NOT_LITERAL = Pattern.compile("[*?\\[\\\\\\s].*", Pattern.DOTALL);
 
     private final FeedRequestSender requests;
-    private final SourceConfig config;
-    private final WarningSink warnings;
-    private final OncePerMinuteLimiter throttle;
-    private final Set<String> reported = new HashSet<>();
+    private final List<String> prefixes;
+    private final String user;
 
-    PermissionCheck(
-            FeedRequestSender requests,
-            SourceConfig config,
-            WarningSink warnings,
-            LongSupplier nanoClock) {
+    PermissionCheck(FeedRequestSender requests, SourceConfig config) {
         this.requests = requests;
-        this.config = config;
-        this.warnings = warnings;
-        this.throttle = new OncePerMinuteLimiter(nanoClock);
+        this.prefixes = config.filter().prefixes().each();
+        this.user = config.getString(SourceConfig.USERNAME);
     }
 
-    void runIfDue() throws InterruptedException, ExecutionException {
-        if (!throttle.isDue()) {
+    /** Takes one request if the user has the permissions. */
+    void run() throws InterruptedException, ExecutionException {
+        if (canReadAll(prefixes)) {
             return;
         }
-        for (String prefix : config.filter().prefixes().each()) {
-            if (canReadAll(prefix)) {
-                reported.remove(prefix);
-            } else if (reported.add(prefix)) {
-                warnings.warn(messageFor(prefix));
+        List<String> unreadable = new ArrayList<>();
+        for (String prefix : prefixes) {
+            if (!canReadAll(List.of(prefix))) {
+                unreadable.add(prefix);
             }
         }
-        throttle.onDone();
+        // A grant between the requests does not restore the events that a page has omitted.
+        throw failureFor(unreadable.isEmpty() ? prefixes : unreadable);
     }
 
-    private boolean canReadAll(String prefix) throws InterruptedException, ExecutionException {
+    private boolean canReadAll(List<String> some) throws InterruptedException, ExecutionException {
         try {
-            // A prefix must not be empty, and only the rule for all streams covers the prefix "*".
-            requests.requireAccess(prefix.isEmpty() ? "*" : prefix).get();
+            requests.requireAccess(some).get();
             return true;
         } catch (ExecutionException e) {
-            if (StoreErrorTranslator.isForbidden(e.getCause())) {
+            if (StoreErrorTranslator.isUnreadablePrefix(e.getCause())) {
                 return false;
             }
             throw e;
         }
     }
 
-    private String messageFor(String prefix) {
-        String user = config.getString(SourceConfig.USERNAME);
-        return "The user '%s' cannot read all streams%s, so the connector skips the unreadable streams. Narrow %s, or grant the permission with 'ACL SETUSER %s %%R~%s*'. After a grant, only a reset publishes the skipped events. %s"
-                .formatted(
-                        user,
-                        prefix.isEmpty() ? "" : " with the prefix '" + prefix + "'",
-                        SourceConfig.STREAM_PREFIXES,
-                        user,
-                        NOT_LITERAL.matcher(prefix).replaceFirst(""),
-                        SourceOffsets.RESET_REMEDY);
+    private InvalidSettingException failureFor(List<String> unreadable) {
+        return new InvalidSettingException(
+                SourceConfig.USERNAME,
+                "the user '%s' cannot read all selected streams, so Kafka would lack their events. Run 'ACL SETUSER %s %s', or set %s to prefixes that the user can read."
+                        .formatted(
+                                user,
+                                user,
+                                unreadable.stream()
+                                        .map(PermissionCheck::ruleFor)
+                                        .collect(joining(" ")),
+                                SourceConfig.STREAM_PREFIXES));
+    }
+
+    private static String ruleFor(String prefix) {
+        return "%R~" + NOT_LITERAL.matcher(prefix).replaceFirst("") + "*";
     }
 }

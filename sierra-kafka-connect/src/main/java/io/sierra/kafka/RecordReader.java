@@ -39,21 +39,21 @@ final class RecordReader {
         this.storedOffsets = storedOffsets;
         this.warnings = warnings;
         this.requests = new FeedRequestSender(client, config);
-        this.permissions = new PermissionCheck(requests, config, warnings, System::nanoTime);
+        this.permissions = new PermissionCheck(requests, config);
         this.expiry = new ExpiredEventsCheck(client, config, warnings);
-        this.mapper = new RecordMapper(config, warnings);
+        this.mapper = new RecordMapper(config);
     }
 
     /** Returns the records of the next page, or no records after a temporary failure. */
     List<EventRecord> read() throws InterruptedException, TimeoutException {
         try {
             if (offsets == null) {
+                permissions.run();
                 offsets =
                         SourceOffsets.load(storedOffsets, requests.latest().get().token(), filter);
             }
-            permissions.runIfDue();
             FeedToken start = offsets.position();
-            FeedPage page = requests.after(start, /* blocks= */ isCaughtUp).get();
+            FeedPage page = readPage(start);
             expiry.check(start, page);
             isCaughtUp = page.isCaughtUp();
             return mapper.map(page, offsets);
@@ -61,6 +61,23 @@ final class RecordReader {
             onFailure(Objects.requireNonNullElse(e.getCause(), e));
             return List.of();
         }
+    }
+
+    /** A permission can be revoked at any time, so any gap in a page may hide unreadable events. */
+    private FeedPage readPage(FeedToken start) throws InterruptedException, ExecutionException {
+        FeedPage page;
+        try {
+            page = requests.after(start, /* blocks= */ isCaughtUp).get();
+        } catch (ExecutionException e) {
+            if (StoreErrorTranslator.isUnreadablePrefix(e.getCause())) {
+                permissions.run(); // names the missing rule
+            }
+            throw e;
+        }
+        if (!page.gapsAfter(start).isEmpty()) {
+            permissions.run();
+        }
+        return page;
     }
 
     private void onFailure(Throwable failure) throws InterruptedException {

@@ -43,10 +43,10 @@ public final class SierraSourceTask extends SourceTask {
     @Override
     public void start(Map<String, String> settings) {
         SourceConfig config = new SourceConfig(settings);
+        ValueConverterCheck.run(config); // Connect does not validate a connector after an upgrade
         taskThread = Thread.currentThread();
         maxRecordBytes = config.maxRecordBytes();
         WarningSink warnings = message -> LOG.warn("Connector '{}': {}", config.name(), message);
-        ValueConverterCheck.warn(config, warnings);
         poller = new FeedPoller(config, context.offsetStorageReader(), warnings);
     }
 

@@ -3,6 +3,7 @@ package io.sierra.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.connection.NodeAddress;
+import io.sierra.kafka.SourceFilter.TildeStreams;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.List;
 import java.util.Map;
@@ -126,22 +127,22 @@ final class SourceConfig extends AbstractConfig {
                         "",
                         SourceConfig::checkList,
                         Importance.MEDIUM,
-                        "Publishes only events with one of these names.")
+                        "Publishes only events with one of these names. Receipts are published only"
+                                + " if the list has RequestCompleted.")
                 .define(
                         EXCLUDED_EVENT_NAMES,
                         ConfigDef.Type.LIST,
                         "",
                         SourceConfig::checkList,
                         Importance.MEDIUM,
-                        "Skips events with one of these names, such as RequestCompleted.")
+                        "Skips events with one of these names.")
                 .define(
                         INCLUDE_TILDE_STREAMS,
                         ConfigDef.Type.BOOLEAN,
-                        false,
-                        notNull,
+                        /* defaultValue= */ null,
                         Importance.LOW,
-                        "Also publishes the streams whose id ends with ~, except for their events"
-                                + " named Snapshot.")
+                        "Whether to publish the events in streams whose id ends with ~, except"
+                                + " those named Snapshot. If unset, such an event fails the task.")
                 .define(
                         FILTER_VERSION,
                         ConfigDef.Type.INT,
@@ -152,11 +153,11 @@ final class SourceConfig extends AbstractConfig {
                 .define(
                         FAIL_ON_EXPIRED_EVENTS,
                         ConfigDef.Type.BOOLEAN,
-                        false,
+                        true,
                         notNull,
                         Importance.MEDIUM,
-                        "Fails the task, instead of warning, if events of the selected streams"
-                                + " expire before they are read.")
+                        "Fails the task if events of the selected streams expire before they are"
+                                + " read. Set it to false to accept gaps.")
                 .define(
                         USERNAME,
                         ConfigDef.Type.STRING,
@@ -215,9 +216,23 @@ final class SourceConfig extends AbstractConfig {
                 new StreamPrefixes(getList(STREAM_PREFIXES)),
                 getList(EVENT_NAMES),
                 getList(EXCLUDED_EVENT_NAMES),
-                getBoolean(INCLUDE_TILDE_STREAMS),
+                tildeStreams(),
                 publishesDeletions(),
+                publishesReceipts(),
                 getInt(FILTER_VERSION));
+    }
+
+    private TildeStreams tildeStreams() {
+        Boolean isIncluded = getBoolean(INCLUDE_TILDE_STREAMS);
+        if (isIncluded == null) {
+            return TildeStreams.UNSET;
+        }
+        return isIncluded ? TildeStreams.PUBLISHED : TildeStreams.SKIPPED;
+    }
+
+    private boolean publishesReceipts() {
+        return getList(EVENT_NAMES).contains(Receipts.EVENT_NAME)
+                && !getList(EXCLUDED_EVENT_NAMES).contains(Receipts.EVENT_NAME);
     }
 
     String name() {

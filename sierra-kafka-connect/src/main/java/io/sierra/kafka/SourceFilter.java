@@ -8,6 +8,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -24,23 +25,49 @@ record SourceFilter(
         StreamPrefixes prefixes,
         List<String> names,
         List<String> excludedNames,
-        boolean hasTildeStreams,
+        TildeStreams tildeStreams,
         boolean hasDeletions,
+        boolean hasReceipts,
         int version) {
 
-    /** Ignores the fields that a later release appends. */
+    /** The treatment of application events in streams whose id ends with {@code ~}. */
+    enum TildeStreams {
+        /** The task fails at such an event, so the offsets have passed none. */
+        UNSET,
+        SKIPPED,
+        PUBLISHED
+    }
+
+    /** Accepts the offsets of 0.10.0, and ignores the fields that a later release appends. */
     private static final Pattern ENCODED =
             Pattern.compile(
                     "prefixes=([^;]*);names=([^;]*);excluded=([^;]*);tilde=(true|false)"
-                            + ";deletions=(true|false);version=(\\d+)(;.*)?");
+                            + ";deletions=(true|false);version=(\\d+)"
+                            + "(?:;receipts=(true|false);tilde_unset=(true|false))?(;.*)?");
+
+    boolean hasTildeStreams() {
+        return tildeStreams == TildeStreams.PUBLISHED;
+    }
 
     boolean selectsName(String name) {
         return (names.isEmpty() || names.contains(name)) && !excludedNames.contains(name);
     }
 
-    SourceFilter withVersion(int newVersion) {
+    /**
+     * Returns the filter to record after the offsets of earlier filters. Removing the setting for
+     * tilde streams must not hide that the offsets have skipped their events.
+     */
+    SourceFilter continuing(List<SourceFilter> earlier, int newVersion) {
+        boolean hasSkipped =
+                earlier.stream().anyMatch(filter -> filter.tildeStreams == TildeStreams.SKIPPED);
         return new SourceFilter(
-                prefixes, names, excludedNames, hasTildeStreams, hasDeletions, newVersion);
+                prefixes,
+                names,
+                excludedNames,
+                hasSkipped ? TildeStreams.SKIPPED : tildeStreams,
+                hasDeletions,
+                hasReceipts,
+                newVersion);
     }
 
     /** Returns the settings by which this filter selects events that an earlier filter skipped. */
@@ -49,19 +76,29 @@ record SourceFilter(
         if (!prefixes.each().stream().allMatch(earlier.prefixes::match)) {
             settings.add(SourceConfig.STREAM_PREFIXES);
         }
-        if (!earlier.names.isEmpty() && !selectsOnly(earlier.names)) {
+        if ((!earlier.names.isEmpty() && !selectsOnly(earlier.names)) || addsReceiptsTo(earlier)) {
             settings.add(SourceConfig.EVENT_NAMES);
         }
-        if (earlier.excludedNames.stream().anyMatch(this::selectsName)) {
+        if (earlier.excludedNames.stream().anyMatch(this::needsHistoryOf)) {
             settings.add(SourceConfig.EXCLUDED_EVENT_NAMES);
         }
-        if (hasTildeStreams && !earlier.hasTildeStreams) {
+        if (hasTildeStreams() && earlier.tildeStreams == TildeStreams.SKIPPED) {
             settings.add(SourceConfig.INCLUDE_TILDE_STREAMS);
         }
         if (hasDeletions && !earlier.hasDeletions) {
             settings.add(SourceConfig.DELETIONS_TOPIC);
         }
         return settings;
+    }
+
+    private boolean addsReceiptsTo(SourceFilter earlier) {
+        return hasReceipts && !earlier.hasReceipts && earlier.selectsName(Receipts.EVENT_NAME);
+    }
+
+    /** The exclusion of receipts is redundant, so removing it does not widen the filter. */
+    private boolean needsHistoryOf(String excludedName) {
+        return selectsName(excludedName)
+                && (hasReceipts || !excludedName.equals(Receipts.EVENT_NAME));
     }
 
     private boolean selectsOnly(List<String> allowed) {
@@ -71,14 +108,16 @@ record SourceFilter(
 
     /** Returns a text that needs no escaping in JSON, or in a shell's single quotes. */
     String encode() {
-        return "prefixes=%s;names=%s;excluded=%s;tilde=%s;deletions=%s;version=%s"
+        return "prefixes=%s;names=%s;excluded=%s;tilde=%s;deletions=%s;version=%s;receipts=%s;tilde_unset=%s"
                 .formatted(
                         encodeList(prefixes.each()),
                         encodeList(names),
                         encodeList(excludedNames),
-                        hasTildeStreams,
+                        hasTildeStreams(),
                         hasDeletions,
-                        version);
+                        version,
+                        hasReceipts,
+                        tildeStreams == TildeStreams.UNSET);
     }
 
     static SourceFilter decode(String text) {
@@ -91,12 +130,22 @@ record SourceFilter(
                     new StreamPrefixes(decodeList(fields.group(1))),
                     decodeList(fields.group(2)),
                     decodeList(fields.group(3)),
-                    Boolean.parseBoolean(fields.group(4)),
+                    decodeTildeStreams(fields),
                     Boolean.parseBoolean(fields.group(5)),
+                    !Objects.equals(fields.group(7), "false"), // 0.10.0 published receipts
                     Integer.parseInt(fields.group(6)));
         } catch (IllegalArgumentException e) {
             throw malformed(text);
         }
+    }
+
+    private static TildeStreams decodeTildeStreams(Matcher fields) {
+        if (Boolean.parseBoolean(fields.group(8))) {
+            return TildeStreams.UNSET;
+        }
+        return Boolean.parseBoolean(fields.group(4))
+                ? TildeStreams.PUBLISHED
+                : TildeStreams.SKIPPED;
     }
 
     private static ConnectException malformed(String text) {

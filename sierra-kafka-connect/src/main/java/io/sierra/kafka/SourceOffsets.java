@@ -26,6 +26,7 @@ final class SourceOffsets {
     /** Limits the size of an offset, because workers keep all offsets in memory. */
     private static final int MAX_PASSED_RANGES = 64;
 
+    private final SourceFilter filter;
     private final String encodedFilter;
     private final FeedToken published;
 
@@ -33,6 +34,7 @@ final class SourceOffsets {
     private FeedToken passed;
 
     private SourceOffsets(SourceFilter filter, FeedToken published) {
+        this.filter = filter;
         this.encodedFilter = filter.encode();
         this.published = published;
         this.passed = published.copy();
@@ -105,9 +107,10 @@ final class SourceOffsets {
                 recorded.stream()
                         .mapToInt(SourceFilter::version)
                         .reduce(filter.version(), Math::max);
+        recorded.removeIf(earlier -> earlier.version() != version);
         for (SourceFilter earlier : recorded) {
             List<String> widened = filter.settingsWiderThan(earlier);
-            if (earlier.version() == version && !widened.isEmpty()) {
+            if (!widened.isEmpty()) {
                 throw new ConnectException(
                         "The filter was widened by a change of %s, so Kafka would get only a part of the added history. The offsets were recorded with '%s'. %s To continue from the offsets instead, and accept an incomplete history, set %s=%d."
                                 .formatted(
@@ -118,7 +121,7 @@ final class SourceOffsets {
                                         version + 1L));
             }
         }
-        return filter.withVersion(version);
+        return filter.continuing(recorded, version);
     }
 
     private void resumeAfter(SkippedSequenceRange range) {
@@ -130,6 +133,11 @@ final class SourceOffsets {
             passed.next()[id] = range.end();
             passed.hashes()[id] = range.hash();
         }
+    }
+
+    /** Returns the filter that new offsets record. */
+    SourceFilter filter() {
+        return filter;
     }
 
     /** Returns the position at which the next page starts. */

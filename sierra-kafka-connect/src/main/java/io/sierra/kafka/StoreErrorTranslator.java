@@ -31,6 +31,13 @@ final class StoreErrorTranslator {
         return codeOf(failure).equals("NOPERM");
     }
 
+    /** Tells a missing rule for a prefix from a missing permission to run the command. */
+    static boolean isUnreadablePrefix(@Nullable Throwable failure) {
+        return failure != null
+                && isForbidden(failure)
+                && messageOf(failure).contains("STREAMPREFIX");
+    }
+
     /** Attributes a failure to the setting that is most likely wrong. */
     static InvalidSettingException explain(Throwable failure) {
         String message = messageOf(failure);
@@ -44,11 +51,7 @@ final class StoreErrorTranslator {
             case "NOPERM" ->
                     new InvalidSettingException(
                             SourceConfig.USERNAME,
-                            "the user needs +@read and +@connection. With %s, the user must be able to read all streams, or all that match %s: %s"
-                                    .formatted(
-                                            SourceConfig.DELETIONS_TOPIC,
-                                            SourceConfig.STREAM_PREFIXES,
-                                            message));
+                            "the user needs +@read and +@connection: " + message);
             case "TLS" -> new InvalidSettingException(SourceConfig.TLS_CA, message);
             case "INVALIDARG" ->
                     new InvalidSettingException(

@@ -46,8 +46,7 @@ final class TombstoneReader implements MissedExpiredEventDetector.Tombstones {
             throws InterruptedException, ExecutionException {
         try {
             // ESVER also makes a follower catch up, in case another node has returned the page.
-            RespValue last = client.command("ESVER", STREAM, "PARTITION_KEY", partitionKey).get();
-            if (last instanceof RespValue.Int version) {
+            if (lastVersionOf(STREAM, partitionKey) instanceof RespValue.Int version) {
                 scanBackward(version.value(), start, visitor);
                 unreadVersion = version.value() + 1;
             }
@@ -86,21 +85,34 @@ final class TombstoneReader implements MissedExpiredEventDetector.Tombstones {
         long eventsEnd = Long.parseLong(fields.getOrDefault("last_sequence", "-1")) + 1;
         long snapshotsEnd = Long.parseLong(fields.getOrDefault("snapshots_end", "0"));
         expiredEnd = Math.max(expiredEnd, Math.max(eventsEnd, snapshotsEnd));
-        if (!isRoutineTrim(stream, fields.getOrDefault("partition_key", ""))) {
+        if (!Receipts.isUnderPrefix(fields.getOrDefault("prefix", stream))
+                && !holdsSnapshots(stream, fields.getOrDefault("partition_key", ""))) {
             visitor.accept(tombstone.toStoredEvent());
         }
     }
 
     /**
-     * Tells old snapshots from the events of a selected tilde stream, by the event that remains.
+     * Tells old snapshots from the events of a selected tilde stream: by the name of the last event
+     * or, if that event is deleted, by the stream to which the snapshots would belong.
      */
-    private boolean isRoutineTrim(String stream, String key)
+    private boolean holdsSnapshots(String stream, String key)
             throws InterruptedException, ExecutionException {
-        return filter.hasTildeStreams()
-                && SnapshotStreams.isSnapshotStream(stream)
-                && filter.prefixes().match(stream)
-                && readBackward(stream, key, "+", /* count= */ 1).stream()
-                        .anyMatch(last -> SnapshotStreams.isSnapshot(stream, last.name()));
+        if (!filter.hasTildeStreams()
+                || !SnapshotStreams.isSnapshotStream(stream)
+                || !filter.prefixes().match(stream)) {
+            return false;
+        }
+        List<FeedEvent> last = readBackward(stream, key, "+", /* count= */ 1);
+        if (!last.isEmpty() && !last.get(0).isErased()) {
+            return SnapshotStreams.isSnapshot(stream, last.get(0).name());
+        }
+        String owner = stream.substring(0, stream.length() - SnapshotStreams.SUFFIX.length());
+        return filter.prefixes().match(owner) && lastVersionOf(owner, key) instanceof RespValue.Int;
+    }
+
+    private RespValue lastVersionOf(String stream, String key)
+            throws InterruptedException, ExecutionException {
+        return client.command("ESVER", stream, "PARTITION_KEY", key).get();
     }
 
     private List<FeedEvent> readBackward(String stream, String key, Object version, long count)

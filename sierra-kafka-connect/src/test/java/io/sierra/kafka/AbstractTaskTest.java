@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
@@ -63,6 +64,14 @@ abstract class AbstractTaskTest {
         List<SourceRecord> records = worker.take(count);
         records.forEach(worker::commit);
         return records.stream().map(SourceRecord::key).toList();
+    }
+
+    /** Rewrites the stored offsets as 0.10.0 wrote them. */
+    void downgradeOffsets() {
+        for (Map<String, Object> offset : worker.offsets.values()) {
+            offset.compute(
+                    "filter", (_, text) -> String.valueOf(text).replaceAll(";receipts=.*", ""));
+        }
     }
 
     /** Makes the task log in as the user {@code kafka}, and adds rules to that user. */

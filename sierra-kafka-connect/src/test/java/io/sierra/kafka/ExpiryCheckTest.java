@@ -3,9 +3,13 @@ package io.sierra.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.testing.IntegrationTest;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @IntegrationTest
 final class ExpiryCheckTest extends AbstractTaskTest {
@@ -17,14 +21,13 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         appendAndDelete("cart-a{1}");
         appendAndDelete("cart-b{1}");
         call("EAPPEND", "cart-{2}", "E");
-        worker.settings.put(FAIL, "true");
         assertThatThrownBy(() -> publish(1)).hasMessageContainingAll("cart-a{1}", FAIL + "=false");
 
         worker.settings.put(FAIL, "false");
         assertThat(publish(1)).containsExactly("cart-{2}");
         assertThat(warnings()).singleElement().asString().contains("cart-a{1}", "cart-b{1}");
 
-        worker.settings.put(FAIL, "true");
+        worker.settings.remove(FAIL);
         call("EAPPEND", "cart-{3}", "E");
         assertThat(publish(1)).containsExactly("cart-{3}");
     }
@@ -46,23 +49,44 @@ final class ExpiryCheckTest extends AbstractTaskTest {
     }
 
     @Test
-    void retentionPolicy_isReportedByItsPrefix() throws Exception {
-        long partition = call("EAPPEND", "cart-1", "E").asDictionary().number("partition_id");
-        server.appendUnchecked(
-                "$erased",
-                SystemStreams.keyOfOrders((int) partition),
-                "PrefixExpired",
-                "{\"prefix\":\"cart-\",\"except\":[],\"first_sequence\":0,\"last_sequence\":0}");
+    void retentionPolicy_failsTheTaskWithItsPrefix() throws Exception {
+        appendAndExpire("cart-1", "cart-");
+        call("EAPPEND", "last", "E");
+        assertThatThrownBy(() -> publish(1)).hasMessageContaining("streams cart-*");
+
+        worker.settings.put(FAIL, "false");
+        assertThat(publish(1)).containsExactly("last");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "E,RequestCompleted"})
+    void expiredReceiptsSnapshotsAndSystemStreams_areNoGaps(String names) throws Exception {
+        worker.settings.put("sierra.event.names", names);
+        appendAndDelete("request:{1}:a");
+        appendAndExpire("request:{2}:b", "request:");
+        appendAndDelete("cart-1~");
+        call("EAPPEND", "$processor-p-1", "ProcessorChanged");
+        call("ETRIM", "$processor-p-1", "KEEP", 0);
         call("EAPPEND", "last", "E");
 
         assertThat(publish(1)).containsExactly("last");
-        assertThat(warnings()).singleElement().asString().contains("streams cart-*");
+    }
+
+    @Test
+    void erasure_doesNotStopAUserWithoutTombstones() throws Exception {
+        worker.settings.put("sierra.stream.prefixes", "cart-");
+        grant("+@read", "%R~cart-*");
+        call("EAPPEND", "cart-{1}", "E", "secret");
+        call("EAPPEND", "cart-{1}~", "Snapshot", "secret");
+        call("EERASE", "cart-{1}", "-", "+");
+        call("EAPPEND", "cart-{2}", "E");
+
+        assertThat(publish(1)).containsExactly("cart-{2}");
     }
 
     @Test
     void unreadableTombstones_areReportedWithThePermission() throws Exception {
         worker.settings.put("sierra.stream.prefixes", "cart-");
-        worker.settings.put(FAIL, "true");
         appendAndDelete("other-1");
         call("EAPPEND", "cart-1", "E");
 
@@ -83,8 +107,39 @@ final class ExpiryCheckTest extends AbstractTaskTest {
         appendAndDelete("file~");
         call("EAPPEND", "last", "E");
 
+        assertThatThrownBy(() -> publish(1))
+                .hasMessageContaining("file~")
+                .hasMessageNotContaining("cart~");
+    }
+
+    @Test
+    void trimmedSnapshotsThatAreLaterDeleted_areNoGapWithTildeStreams() throws Exception {
+        worker.settings.put("sierra.include.tilde.streams", "true");
+        call("EAPPEND", "erased-{1}", "E");
+        call("EAPPEND", "deleted-{1}", "E");
+        publish(2);
+        for (String snapshots : List.of("erased-{1}~", "deleted-{1}~")) {
+            call("EAPPEND", snapshots, "Snapshot");
+            call("EAPPEND", snapshots, "Snapshot");
+            call("ETRIM", snapshots, "KEEP", 1);
+        }
+        call("EERASE", "erased-{1}", "-", "+");
+        call("ETRIM", "deleted-{1}", "ALL");
+        call("EAPPEND", "last", "E");
+
         assertThat(publish(1)).containsExactly("last");
-        assertThat(warnings()).singleElement().asString().contains("file~").doesNotContain("cart~");
+    }
+
+    /** Appends an event, and the tombstone with which a retention policy would expire it. */
+    private void appendAndExpire(String stream, String prefix) throws Exception {
+        RespValue.Dictionary appended = call("EAPPEND", stream, "E").asDictionary();
+        long sequence = appended.number("partition_sequence");
+        server.appendUnchecked(
+                "$erased",
+                SystemStreams.keyOfOrders((int) appended.number("partition_id")),
+                "PrefixExpired",
+                "{\"prefix\":\"%s\",\"except\":[],\"first_sequence\":%d,\"last_sequence\":%d}"
+                        .formatted(prefix, sequence, sequence));
     }
 
     private void appendAndDelete(String stream) {

@@ -21,6 +21,7 @@ final class FakeWorker implements SourceTaskContext, OffsetStorageReader, AutoCl
         settings.put("name", "größe 客户");
         settings.put("topic", "events");
         settings.put("value.converter", "ByteArrayConverter");
+        settings.put("exactly.once.support", "required");
         settings.put("sierra.addresses", "127.0.0.1:" + server.address().getPort());
     }
 

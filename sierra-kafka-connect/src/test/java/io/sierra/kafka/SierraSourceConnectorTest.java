@@ -45,20 +45,16 @@ final class SierraSourceConnectorTest {
         "sierra.tls.keystore.location,missing.p12",
         "value.converter,org.apache.kafka.connect.storage.StringConverter",
         "value.converter,String",
+        "value.converter,Json",
+        "value.converter,",
+        "exactly.once.support,",
         "sierra.excluded.event.names,'A,'",
         "sierra.filter.version,-1",
         "max.record.bytes,-1"
     })
     void validation_namesTheWrongSetting(String name, @Nullable String value) {
-        Map<String, String> settings =
-                new HashMap<>(
-                        Map.of(
-                                "topic",
-                                "events",
-                                "sierra.addresses",
-                                "127.0.0.1:1",
-                                "sierra.tls.enabled",
-                                "true"));
+        Map<String, String> settings = settingsFor("127.0.0.1:1");
+        settings.put("sierra.tls.enabled", "true");
         settings.remove(name);
         if (value != null) {
             settings.put(name, value);
@@ -68,6 +64,12 @@ final class SierraSourceConnectorTest {
 
         assertThat(errors).containsOnlyKeys(name);
         assertThat(errors.get(name)).contains(name).doesNotContain("secret");
+    }
+
+    @Test
+    void validation_namesBothMissingConnectSettings() {
+        assertThat(errorsOf(Map.of("topic", "events", "sierra.addresses", "127.0.0.1:1")))
+                .containsOnlyKeys("value.converter", "exactly.once.support");
     }
 
     @Test
@@ -92,7 +94,7 @@ final class SierraSourceConnectorTest {
             Map<String, String> settings = worker.settings;
             settings.put("sierra.username", "kafka");
             settings.put("sierra.password", "secret");
-            assertThat(errorsOf(settings)).isEmpty();
+            assertThat(errorsOf(settings)).containsOnlyKeys("sierra.username");
 
             settings.put("deletions.topic", "deletions");
             assertThat(errorsOf(settings)).containsOnlyKeys("sierra.username");
@@ -116,8 +118,7 @@ final class SierraSourceConnectorTest {
             Thread.ofVirtual().start(() -> answerOneHandshake(listener, "0.9.0"));
             String address = "127.0.0.1:" + listener.getLocalPort();
 
-            Map<String, String> errors =
-                    errorsOf(Map.of("topic", "events", "sierra.addresses", address));
+            Map<String, String> errors = errorsOf(settingsFor(address));
 
             assertThat(errors.get("sierra.addresses"))
                     .endsWith(
@@ -153,6 +154,15 @@ final class SierraSourceConnectorTest {
         assertThat(Files.readString(Path.of("../docs/reference/kafka.md")))
                 .contains(
                         connector.config().names().stream().map(name -> "`" + name + "`").toList());
+    }
+
+    private static Map<String, String> settingsFor(String address) {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("topic", "events");
+        settings.put("sierra.addresses", address);
+        settings.put("value.converter", "ByteArrayConverter");
+        settings.put("exactly.once.support", "requested");
+        return settings;
     }
 
     private Map<String, String> errorsOf(Map<String, String> settings) {

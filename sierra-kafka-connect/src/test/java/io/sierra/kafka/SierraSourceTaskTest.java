@@ -104,41 +104,54 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
     }
 
     @Test
-    void tildeStreamWithOtherEvents_isReportedOrIncluded() throws Exception {
-        call("EAPPEND", "cart~", "Snapshot");
-        call("EAPPEND", "file~", "Uploaded");
-        call("EAPPEND", "file~", "Renamed");
-        call("EAPPEND", "~", "E");
-        assertThat(publish(1)).containsExactly("~");
-
-        worker.settings.put("sierra.include.tilde.streams", "true");
-        worker.offsets.clear();
-        assertThat(publish(3)).containsExactly("file~", "file~", "~");
-        assertThat(warnings())
-                .singleElement()
-                .asString()
-                .contains("'file~'", "sierra.include.tilde.streams=true");
-    }
-
-    @Test
     void excludedNames_areSkipped() throws Exception {
-        worker.settings.put("sierra.excluded.event.names", "RequestCompleted");
-        call("EAPPEND", "request:1", "RequestCompleted", "secret");
+        worker.settings.put("sierra.excluded.event.names", "Viewed");
+        call("EAPPEND", "b", "Viewed");
         call("EAPPEND", "a", "E");
 
         assertThat(publish(1)).containsExactly("a");
     }
 
     @Test
-    void unsetOrGarblingValueConverter_isReported() {
-        worker.settings.remove("value.converter");
-        worker.restart();
-        worker.settings.put("value.converter", "StringConverter");
-        worker.restart();
-        worker.settings.put("transforms", "toText");
-        worker.restart();
+    void receipts_arePublishedOnlyIfListed() throws Exception {
+        String receipt = "{\"fingerprint\":null,\"result\":\"secret\",\"versions\":{\"a\":0}}";
+        call("EAPPEND", "request:{1}", "RequestCompleted", "secret");
+        call("EAPPEND", "key-{1}", "RequestCompleted", receipt);
+        call("EAPPEND", "ticket-{1}", "RequestCompleted", "{\"result\":\"solved\"}");
+        assertThat(publish(1)).containsExactly("ticket-{1}");
 
-        assertThat(warnings()).hasSize(2).allMatch(text -> text.contains("ByteArrayConverter"));
+        worker.settings.put("sierra.event.names", "RequestCompleted");
+        assertThatThrownBy(() -> publish(1))
+                .hasMessageContaining("widened by a change of sierra.event.names,");
+        worker.offsets.clear();
+        assertThat(publish(3)).containsExactly("request:{1}", "key-{1}", "ticket-{1}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "StringConverter", "org.apache.kafka.connect.json.JsonConverter"})
+    void unsetOrGarblingValueConverter_failsTheTaskUntilItIsReplaced(String converter)
+            throws Exception {
+        String remedy = "org.apache.kafka.connect.converters.ByteArrayConverter";
+        call("EAPPEND", "a", "E");
+        worker.settings.put("value.converter", converter);
+        assertThatThrownBy(worker::restart).hasMessageContaining("value.converter=" + remedy);
+
+        worker.settings.put("value.converter", remedy);
+        assertThat(publish(1)).containsExactly("a");
+    }
+
+    @Test
+    void stringConverter_needsATransformationOfTheValue() throws Exception {
+        call("EAPPEND", "a", "E");
+        worker.settings.put("value.converter", "StringConverter");
+        worker.settings.put("transforms", "route");
+        worker.settings.put(
+                "transforms.route.type", "org.apache.kafka.connect.transforms.RegexRouter");
+        assertThatThrownBy(worker::restart).hasMessageContaining("ByteArrayConverter");
+
+        worker.settings.put("transforms", "route, toText");
+        worker.settings.put("transforms.toText.type", "com.example.ToText");
+        assertThat(publish(1)).containsExactly("a");
     }
 
     @Test
@@ -160,6 +173,7 @@ final class SierraSourceTaskTest extends AbstractTaskTest {
     @CsvSource({"'',''", "客户-,''", "'',E", "'客户-,b-',E"})
     void deletions_reachTheirTopicWithAnyFilter(String prefixes, String names) throws Exception {
         worker.settings.put("deletions.topic", "deletions");
+        worker.settings.put("sierra.fail.on.expired.events", "false");
         worker.settings.put("sierra.stream.prefixes", prefixes);
         worker.settings.put("sierra.event.names", names);
         call("EAPPEND", "客户-1~", "E", "snapshot");

@@ -15,6 +15,7 @@ final class SourceFilterTest {
         "sierra.stream.prefixes,a-,''",
         "sierra.event.names,A,'B,A'",
         "sierra.event.names,A,''",
+        "sierra.event.names,A,'A,RequestCompleted'",
         "sierra.excluded.event.names,'A,B',A",
         "sierra.include.tilde.streams,false,true",
         "deletions.topic,'',deletions"

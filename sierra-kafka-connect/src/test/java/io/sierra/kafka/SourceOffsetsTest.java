@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @IntegrationTest
 final class SourceOffsetsTest extends AbstractTaskTest {
@@ -43,6 +45,27 @@ final class SourceOffsetsTest extends AbstractTaskTest {
         Set<String> oldFields = Set.of("next_sequence", "event_hash", "partition_count");
         worker.offsets.values().forEach(offset -> offset.keySet().retainAll(oldFields));
         worker.settings.remove("sierra.stream.prefixes");
+
+        assertThat(publish(1)).containsExactly("b-1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'',sierra.event.names,''",
+        "'',sierra.event.names,'E,RequestCompleted'",
+        "RequestCompleted,sierra.excluded.event.names,RequestCompleted",
+        "RequestCompleted,sierra.excluded.event.names,''"
+    })
+    void offsetsThatPredateSkippedReceipts_stayValid(String excluded, String setting, String value)
+            throws Exception {
+        call("EAPPEND", "a-1", "E");
+        publish(1);
+        String filter =
+                "prefixes=;names=;excluded=%s;tilde=false;deletions=false;version=0"
+                        .formatted(excluded);
+        worker.offsets.values().forEach(offset -> offset.put("filter", filter));
+        call("EAPPEND", "b-1", "E");
+        worker.settings.put(setting, value);
 
         assertThat(publish(1)).containsExactly("b-1");
     }

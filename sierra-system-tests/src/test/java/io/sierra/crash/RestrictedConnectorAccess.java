@@ -46,8 +46,7 @@ final class RestrictedConnectorAccess {
                 Map.entry("sierra.tls.ca.location", certificate.toString()),
                 Map.entry("sierra.username", USER),
                 Map.entry("sierra.password", PASSWORD),
-                Map.entry("sierra.stream.prefixes", NumberedEventWriter.PREFIX),
-                Map.entry("sierra.fail.on.expired.events", "true"));
+                Map.entry("sierra.stream.prefixes", NumberedEventWriter.PREFIX));
     }
 
     private void enableTls() throws IOException, InterruptedException {

@@ -38,6 +38,7 @@ final class ConnectorProgram implements SourceTaskContext, OffsetStorageReader {
                 Map.of(
                         "name", "orders",
                         "topic", "orders",
+                        "value.converter", "ByteArrayConverter",
                         "sierra.addresses", address,
                         "sierra.stream.prefixes", "order-");
     }
