@@ -26,7 +26,7 @@ func TestSilentDatabaseIsATransientFailure(t *testing.T) {
 		defer db.Close()
 		c := checkpoint{pool: openPool(db), name: "a"}
 		defer c.pool.close()
-		_, err := c.load(t.Context(), true)
+		_, err := c.readPrimary(t.Context())
 		equal(t, isTransient(err), true)
 		errorIs(t, scriptedStore().WaitFor(t.Context(), c.name, db, Position{}), ErrReadModelTimeout)
 		err = scriptedStore().Reset(within(t, time.Minute), c.name, db, func(context.Context, *sql.Tx) error { return nil })

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 
 	"example.invalid/owner/sierradb.git/clients/go/internal/limits"
 )
@@ -27,7 +28,11 @@ type checkpointTx struct {
 }
 
 // transact commits unless work fails.
-func (c *checkpoint) transact(l *lease, work func(*checkpointTx) error) error {
+func (c *checkpoint) transact(ctx context.Context, work func(*checkpointTx) error) error {
+	return c.pool.use(ctx, func(l *lease) error { return c.transactOn(l, work) })
+}
+
+func (c *checkpoint) transactOn(l *lease, work func(*checkpointTx) error) error {
 	tx, err := l.conn.BeginTx(l.ctx, nil)
 	if sqlState(err) == unsupportedState { // lib/pq begins with READ WRITE, which a standby rejects
 		err = errReadOnly
@@ -76,7 +81,7 @@ func (t *checkpointTx) rollBack(cause error) error {
 }
 
 func (t *checkpointTx) classify(err error) error {
-	return t.explainMissingTable(t.lease, t.lease.classify(err))
+	return t.noteMissingTable(t.lease.classify(err))
 }
 
 // exec runs a statement on the checkpoint table, and returns the number of changed rows.
@@ -97,17 +102,72 @@ func (t *checkpointTx) execOnPostgres(statements string) error {
 	return t.lease.classify(err)
 }
 
+func (t *checkpointTx) queryRow(query string, args []any, columns ...any) error {
+	t.lease.expectReplyWithin(limits.Reply)
+	return t.classify(t.tx.QueryRowContext(t.lease.ctx, query, args...).Scan(columns...))
+}
+
+// insert adds the missing row, and the checkpoint table if necessary. It returns errCheckpointMoved if another call has
+// been faster.
+func (t *checkpointTx) insert(token string) error {
+	if !t.isFound {
+		_, err := t.tx.ExecContext(t.lease.ctx, fmt.Sprintf(createCheckpoints, t.table()))
+		if slices.Contains(duplicateStates, sqlState(err)) {
+			return errCheckpointMoved
+		}
+		if err != nil {
+			return t.classify(fmt.Errorf("creating the table %s: %w", t.table(), err))
+		}
+	}
+	inserted, err := t.exec(insertCheckpoint, t.name, token)
+	if err == nil && inserted == 0 {
+		return errCheckpointMoved
+	}
+	return err
+}
+
 // lock locks out the other instances, and returns the token. Above READ COMMITTED, busy instances can make each wait
 // for the row fail, so the next transaction then locks the table.
-func (t *checkpointTx) lock() (stored storedToken, err error) {
+func (t *checkpointTx) lock() (storedToken, error) {
 	if _, err := t.exec(lockCheckpoint, t.name); err != nil {
 		t.hasLostARace = sqlState(err) == serializationState
-		return stored, err
+		return storedToken{}, err
 	}
-	var token sql.NullString
-	err = t.tx.QueryRowContext(t.lease.ctx, t.selectStatement(t.lease), t.name).Scan(&token, &stored.isReadOnly)
-	stored.token, stored.exists = token.String, token.Valid
-	return stored, t.classify(err)
+	return t.selectRows(t.lease, t.schema, probe{}, t.queryRow)
+}
+
+// inspect returns the checkpoint and the tables that have rows. The row must be locked: a statement that waited for the
+// row would hold the locks of the tables, and deadlock with a reset that truncates them.
+func (t *checkpointTx) inspect() (stored storedToken, filled []string, err error) {
+	p := newProbe(t.tables.probed())
+	stored, err = t.selectRows(t.lease, t.schema, p, t.queryRow)
+	return stored, p.filled(), err
+}
+
+// hasVisibleRows takes the error of a table's security policy for an empty table, because only the handler may set what
+// the policy needs.
+func (t *checkpointTx) hasVisibleRows(each table) (hasRows bool, err error) {
+	if !each.HasRowSecurity {
+		err = t.queryRow("SELECT "+each.probe(), nil, &hasRows)
+		return hasRows, err
+	}
+	if err := t.execOnPostgres("SAVEPOINT sierradb_probe"); err != nil {
+		return false, err
+	}
+	if err := t.queryRow("SELECT "+each.probe(), nil, &hasRows); isTransient(err) {
+		return false, err
+	}
+	return hasRows, t.execOnPostgres("ROLLBACK TO sierradb_probe")
+}
+
+// define stores a definition with the read model's tables, unless it is the recorded one.
+func (t *checkpointTx) define(d definition, filled []string, recorded *definition) error {
+	text := d.withTables(t.tables.names(), filled).encode()
+	if recorded != nil && recorded.encode() == text {
+		return nil
+	}
+	_, err := t.exec(storeDefinition, definitionPrefix+t.name, text)
+	return err
 }
 
 // move replaces a token and locks out the other instances, or returns errCheckpointMoved.
@@ -119,35 +179,43 @@ func (t *checkpointTx) move(from, to string) error {
 	return err
 }
 
-// moveWith is like move, and also calls the application's code. It fails if that code has ended or aborted the
-// transaction.
-func (t *checkpointTx) moveWith(ctx context.Context, from, to string, apply func(*sql.Tx) error) error {
-	incomplete := withVersion(incompletePosition, filterVersionOf(to))
-	if err := t.move(from, incomplete); err != nil {
-		return err
-	}
+// beginMove is like move, for a change that finishMove completes.
+func (t *checkpointTx) beginMove(from, to string) error { return t.move(from, incompleteToken(to)) }
+
+// finishMove calls the application's code, and returns the tables that then have rows. It fails if that code has ended
+// or aborted the transaction.
+func (t *checkpointTx) finishMove(ctx context.Context, from, to string, apply func(*sql.Tx) error) ([]string, error) {
 	if err := t.execOnPostgres(t.settings.beforeHandlers()); err != nil {
-		return err
+		return nil, err
 	}
 	if err := t.runHandlers(ctx, apply); err != nil {
-		return err
+		return nil, err
 	}
 
-	err := t.move(incomplete, to)
+	p := newProbe(t.tables.probed())
+	err := t.execOnPostgres(t.settings.afterHandlers())
 	if err == nil {
-		err = t.execOnPostgres(t.settings.afterHandlers())
+		update := fmt.Sprintf(updateCheckpoint, t.table()) + " RETURNING 1" + p.columns()
+		err = t.queryRow(update, []any{to, t.name, incompleteToken(to)}, append([]any{new(int)}, p.targets()...)...)
 	}
 	switch {
 	case errors.Is(err, sql.ErrTxDone):
-		return errTransactionEnded
-	case errors.Is(err, errCheckpointMoved): // after a ROLLBACK in SQL, each later statement has committed itself
+		return nil, errTransactionEnded
+	case errors.Is(err, sql.ErrNoRows) || sqlState(err) == invalidCursorState:
+		// After a ROLLBACK in SQL, each later statement has committed itself.
 		t.lease.discard()
-		return errors.Join(errIncompletePage, t.move(from, incomplete))
+		return nil, errors.Join(errIncompletePage, t.beginMove(from, to))
 	case sqlState(err) == abortedState:
-		return fmt.Errorf("a handler has ignored an error of the database: %w", err)
+		return nil, fmt.Errorf("a handler has ignored an error of the database: %w", err)
+	case isMissingTable(err): // a retry would not help
+		return nil, fmt.Errorf("a handler has dropped a table of the read model: %w", err)
 	default:
-		return err
+		return p.filled(), err
 	}
+}
+
+func incompleteToken(token string) string {
+	return withVersion(incompletePosition, filterVersionOf(token))
 }
 
 func (t *checkpointTx) runHandlers(ctx context.Context, apply func(*sql.Tx) error) error {

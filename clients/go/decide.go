@@ -17,8 +17,8 @@ type ExecuteOptions struct {
 	// the decision's streams, as in request:{account-7}:8f2c.
 	Key string
 
-	// Fingerprint is the content of the request, such as its path and body. The receipt holds only a hash. Repeating
-	// the key with another fingerprint fails with ErrKeyReused.
+	// Fingerprint is the content of the request, such as its path and body, and is required with a Key. The receipt
+	// holds only a hash. Repeating the key with another fingerprint fails with ErrKeyReused.
 	Fingerprint []byte
 
 	// Metadata is stored with each event that has no metadata of its own.
@@ -32,13 +32,13 @@ type Outcome[T any] struct {
 	Repeated bool             // whether the outcome is that of an earlier request with the same key
 	Position
 
-	// ReadPositions locates the newest event that the decision has read in each partition, for [Store.WaitForWith]. It
-	// is set only if the decision has appended nothing.
+	// ReadPositions locates the newest event that the decision has read in each partition, for [Store.WaitFor]. It is
+	// set only if the decision has appended nothing.
 	ReadPositions []Position
 }
 
 // Position locates the last event of a decision, for [Store.WaitFor]. With a key, that event is the receipt. Both fields
-// are [Empty] if the decision has appended nothing.
+// are [Empty] if the decision has appended nothing, and WaitFor then needs the whole outcome.
 type Position struct {
 	Partition int64
 	Sequence  int64
@@ -63,6 +63,9 @@ func Execute[T any](
 ) (Outcome[T], error) {
 	if options.Key == "" && len(options.Fingerprint) > 0 {
 		return Outcome[T]{}, invalidArgument("a Fingerprint needs a Key")
+	}
+	if options.Key != "" && options.Fingerprint == nil {
+		return Outcome[T]{}, invalidArgument("a Key needs a Fingerprint: set it to the request's path and body")
 	}
 	retries := contender{queues: store.cluster.turns}
 	defer retries.leave()

@@ -32,7 +32,7 @@ var (
 		SetDeadline(string, time.Duration, NewEvent)
 	} = (*Tx)(nil)
 
-	_ = NewEvent{"", "", nil, nil}
+	_ = NewEvent{"", "", nil, nil, 0}
 	_ = Event{"", "", "", 0, 0, 0, nil, nil, time.Time{}}
 	_ = Filter{nil, nil, false, 0}
 	_ = Page{nil, "", false, false}

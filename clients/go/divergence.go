@@ -21,7 +21,7 @@ type divergenceCheck struct {
 
 // checkDivergence asks the store once for all waiters of a poll. It returns nil if the store gives no answer.
 func (s *Store) checkDivergence(ctx context.Context, r *reading) error {
-	if positionOf(r.stored.token) == "" || !s.cluster.divergenceCheck.isAvailable() {
+	if !hasPosition(r.stored.token) || !s.cluster.divergenceCheck.isAvailable() {
 		return nil
 	}
 	entry, isShared := r.checks.LoadOrStore(s, &divergenceCheck{done: make(chan struct{})})

@@ -19,11 +19,15 @@ var (
 	// ErrDiverged means that the store no longer has the events that a token has passed. Rebuild from an empty token.
 	ErrDiverged = errors.New("the store has diverged")
 
-	// ErrExpired means that events that a read model may need were trimmed or lost before the read model reached them.
+	// ErrExpired means that events that a consumer may need were trimmed or lost before the consumer reached them, or
+	// that a read model would omit an erased event.
 	ErrExpired = errors.New("events have expired")
 
 	// ErrKeyReused means that a request with the same key and another fingerprint has already completed.
 	ErrKeyReused = errors.New("the key belongs to another request: use a new key for each request")
+
+	// ErrMissedEvents means that a wider filter selects events that precede the checkpoint of a read model.
+	ErrMissedEvents = errors.New("the read model has missed events")
 
 	// ErrReadModelTimeout means that [Store.WaitFor] has run out of time. The decision remains stored.
 	ErrReadModelTimeout = errors.New("the decision is stored, but not yet shown")
@@ -34,8 +38,8 @@ var (
 	// ErrSuperseded means that the checkpoint of a read model has a higher filter version than this instance.
 	ErrSuperseded = errors.New("a higher filter version has superseded this instance")
 
-	// ErrTrimmed means that a decision or a fold has read a stream that lacks some of the requested events.
-	ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them, or fold with AllowTrimmed")
+	// ErrTrimmed means that a stream lacks some of the events that a read or a fold has requested.
+	ErrTrimmed = errors.New("the stream lacks events: to accept that, call ReadRemaining, or fold with AllowTrimmed")
 
 	// ErrTxDone means that a [Tx] was used after its decision had returned.
 	ErrTxDone = errors.New("the transaction has finished: use a Tx only until its decision returns")
@@ -79,16 +83,27 @@ func (e *RetryTimeoutError) Error() string {
 	return fmt.Sprint("nothing was stored: ", e.cause)
 }
 
-// ProjectionError means that [Store.Project] could not apply a page. It wraps the error of the handler or the database.
+// ProjectionError means that [Store.Project] could not apply a page, or that the tables of a read model do not match its
+// checkpoint. It wraps the error of the handler or the database.
 type ProjectionError struct {
-	Event Event // the event whose handler has failed, or the page's last handled event if the commit has failed
+	// Event is the event whose handler has failed, or the page's last handled event if the commit has failed. It is the
+	// zero value if no handler has run.
+	Event Event
+
 	cause error
 }
 
 func (e *ProjectionError) Unwrap() error { return e.cause }
 
 func (e *ProjectionError) Error() string {
+	if e.Event.Stream == "" {
+		return fmt.Sprint(e.cause)
+	}
 	return fmt.Sprintf("applying the page up to %s, version %d of %s: %v", e.Event.Name, e.Event.Version, e.Event.Stream, e.cause)
+}
+
+func projectionError(format string, args ...any) error {
+	return &ProjectionError{cause: fmt.Errorf(format, args...)}
 }
 
 // A connectionError means that a request got no reply.
@@ -111,6 +126,8 @@ func parseError(text string) error {
 	switch code {
 	case "DIVERGED":
 		return fmt.Errorf("%w: %s", ErrDiverged, message)
+	case "EXPIRED":
+		return fmt.Errorf("%w: %s", ErrExpired, message)
 	case "WRONGVER":
 		conflict := &WrongVersionError{}
 		if _, err := fmt.Sscanf(message, "current stream version is %d", &conflict.Current); err != nil {

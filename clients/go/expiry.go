@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // maxExpiredRanges is the number of ranges that a partition keeps apart. The farthest ranges are merged.
 const maxExpiredRanges = 1000
+
+const expiryAdvice = "exclude these streams with the filter's Prefixes, or set AllowExpired"
 
 // An expiryDetector decides whether a page with the flag Expired lacks events that a filter selects. The server omits
 // expired and filtered events alike, so the detector compares the page's gaps with the tombstones. A tombstone has no
@@ -17,7 +20,12 @@ const maxExpiredRanges = 1000
 type expiryDetector struct {
 	store      *Store
 	filter     Filter
+	since      time.Time // earlier events do not count, unless the time is zero
 	partitions map[int64]*partitionExpiry
+}
+
+func newExpiryDetector(store *Store, filter Filter) *expiryDetector {
+	return &expiryDetector{store: store, filter: filter, partitions: map[int64]*partitionExpiry{}}
 }
 
 // A partitionExpiry holds what the tombstones of a partition say about the sequences from a position on.
@@ -66,8 +74,7 @@ func (d *expiryDetector) check(ctx context.Context, token string, page *Page) er
 	for _, p := range withGaps {
 		for _, r := range p.ahead {
 			if hasGap(received[p.id], max(r.first, p.position), min(r.last+1, ends.next(p.id))) {
-				return fmt.Errorf("%w in %s: exclude these events with the filter's Prefixes, or set AllowExpired",
-					ErrExpired, r.streams)
+				return fmt.Errorf("%w in %s: %s", ErrExpired, r.streams, expiryAdvice)
 			}
 		}
 	}
@@ -130,7 +137,7 @@ func (d *expiryDetector) readBackward(ctx context.Context, p *partitionExpiry, v
 			if event.Sequence < p.position {
 				return nil
 			}
-			if err := p.add(event, d.filter); err != nil {
+			if err := d.add(p, event); err != nil {
 				return err
 			}
 			version = event.Version - 1
@@ -166,7 +173,7 @@ func (d *expiryDetector) scan(ctx context.Context, p *partitionExpiry, version i
 	}
 }
 
-func (p *partitionExpiry) add(event Event, filter Filter) error {
+func (d *expiryDetector) add(p *partitionExpiry, event Event) error {
 	if event.Name != streamTrimmed && event.Name != prefixExpired {
 		return nil
 	}
@@ -177,10 +184,11 @@ func (p *partitionExpiry) add(event Event, filter Filter) error {
 	p.lastTrim = max(p.lastTrim, event.Sequence)
 	switch {
 	case t.LastSequence < p.position:
-	case event.Name == streamTrimmed && t.trimsSelectedStream(filter):
+	case !d.since.IsZero() && cmp.Or(t.LatestMillis, event.Time.UnixMilli()) < d.since.UnixMilli():
+	case event.Name == streamTrimmed && t.trimsSelectedStream(d.filter):
 		// Only the last sequence is certain to be unhandled and of this stream.
 		p.insert(expiredRange{t.LastSequence, t.LastSequence, "the stream " + t.Stream})
-	case event.Name == prefixExpired && slices.ContainsFunc(filter.prefixesOrAll(), t.mayExpire):
+	case event.Name == prefixExpired && slices.ContainsFunc(d.filter.prefixesOrAll(), t.mayExpire):
 		p.insert(expiredRange{t.FirstSequence, t.LastSequence, "the streams " + t.Prefix + "*"})
 	}
 	return nil
@@ -196,20 +204,24 @@ func (p *partitionExpiry) insert(r expiredRange) {
 	}
 }
 
-// trimsSelectedStream ignores system streams and snapshots, which are trimmed routinely. Deadline records expire only
-// by prefix, so a trimmed stream with their prefix is an application's.
-func (t tombstone) trimsSelectedStream(filter Filter) bool {
-	return t.FirstVersion <= t.LastVersion && filter.selectsStream(t.Stream) &&
-		(isApplicationStream(t.Stream) || strings.HasPrefix(t.Stream, deadlinePrefix))
+// expiresRoutinely reports whether a stream id or a prefix belongs to system streams or receipts, which are never gaps.
+func expiresRoutinely(prefix string) bool {
+	return strings.HasPrefix(prefix, "$") || strings.HasPrefix(prefix, receiptPrefix)
 }
 
-// mayExpire reports whether a retention policy may cover streams with a prefix. No policy covers ids that begin with $.
+// trimsSelectedStream ignores system streams, receipts and snapshots.
+func (t tombstone) trimsSelectedStream(filter Filter) bool {
+	return t.FirstVersion <= t.LastVersion && filter.selectsStream(t.Stream) &&
+		!expiresRoutinely(t.Stream) && !strings.HasSuffix(t.Stream, snapshotSuffix)
+}
+
+// mayExpire reports whether a retention policy may cover streams with a prefix.
 func (t tombstone) mayExpire(prefix string) bool {
 	exempts := func(pattern string) bool {
 		exempt, isPrefix := strings.CutSuffix(pattern, "*")
 		return isPrefix && strings.HasPrefix(prefix, exempt)
 	}
-	return !strings.HasPrefix(t.Prefix, "$") && !strings.HasPrefix(prefix, "$") &&
+	return !expiresRoutinely(t.Prefix) && !expiresRoutinely(prefix) &&
 		(strings.HasPrefix(t.Prefix, prefix) || strings.HasPrefix(prefix, t.Prefix)) &&
 		!slices.ContainsFunc(t.Except, exempts)
 }

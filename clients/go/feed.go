@@ -2,6 +2,7 @@ package sierradb
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -34,9 +35,8 @@ func (f Filter) selectsName(name string) bool {
 	return len(f.Names) == 0 || slices.Contains(f.Names, name)
 }
 
-// pollArguments returns the arguments that every poll with this filter has.
-func (f Filter) pollArguments(block time.Duration) command {
-	return slices.Concat(f.arguments(), command{"BLOCK", block.Milliseconds()}, recordFields)
+func (f Filter) selects(stream, name string) bool {
+	return f.selectsStream(stream) && f.selectsName(name)
 }
 
 func (f Filter) arguments() command {
@@ -64,7 +64,7 @@ type Page struct {
 	Events   []Event
 	Token    string // the position after this page
 	CaughtUp bool   // whether the page reaches the end of the feed
-	Expired  bool   // whether the page skips trimmed or lost events
+	Expired  bool   // whether the page skips trimmed or lost events, even outside the filter
 }
 
 // FollowOptions holds the optional settings of [Store.FollowWith].
@@ -76,10 +76,13 @@ type FollowOptions struct {
 
 	// Start applies only if the token is empty.
 	Start Start
+
+	// AllowExpired skips the events that expired before the consumer reached them, instead of yielding ErrExpired.
+	AllowExpired bool
 }
 
 // Follow yields the pages after a token, until an error or the end of the context. The first token is "". An idle store
-// yields empty pages.
+// yields empty pages. Follow ends with [ErrExpired] if events of a stream with the filter's prefixes have expired.
 func (s *Store) Follow(ctx context.Context, token string, filter Filter) iter.Seq2[*Page, error] {
 	return s.FollowWith(ctx, token, FollowOptions{Filter: filter})
 }
@@ -93,6 +96,9 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 		}
 		pages := newFeed(s, options)
 		defer pages.close()
+		if token == "" {
+			pages.expiry.since = options.Start.time
+		}
 
 		for position := token; ; {
 			page, err := pages.pageAfter(ctx, position)
@@ -110,34 +116,91 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 	}
 }
 
-// A feed polls for pages without a group.
+// A feed polls for pages without a group, and fails at the gaps that its options do not allow.
 type feed struct {
 	session
 	options FollowOptions
+	expiry  *expiryDetector
+
+	// needsErased reports whether an erased event is a gap. If it is nil, none is.
+	needsErased func(stream, formerName string) bool
 }
 
 func newFeed(store *Store, options FollowOptions) *feed {
 	options.Filter.Prefixes = slices.Clone(options.Filter.Prefixes)
 	options.Filter.Names = slices.Clone(options.Filter.Names)
-	return &feed{session: session{store: store}, options: options}
+	return &feed{session: session{store: store}, options: options, expiry: newExpiryDetector(store, options.Filter)}
 }
 
 // pageAfter waits briefly for events.
 func (f *feed) pageAfter(ctx context.Context, token string) (*Page, error) {
-	return f.poll(ctx, token, f.options.Filter.pollArguments(pollBlock))
+	return f.poll(ctx, token, command{"BLOCK", pollBlock.Milliseconds()})
 }
 
 // availablePageAfter does not wait for events.
 func (f *feed) availablePageAfter(ctx context.Context, token string) (*Page, error) {
-	return f.poll(ctx, token, slices.Concat(f.options.Filter.arguments(), recordFields))
+	return f.poll(ctx, token, nil)
 }
 
-func (f *feed) poll(ctx context.Context, token string, arguments command) (*Page, error) {
-	words := slices.Concat(command{"EFEED", "AFTER", token}, f.options.Start.arguments, arguments)
+// nextStoredPage is like availablePageAfter, and pauses if the server has made no progress towards the end of the feed.
+func (f *feed) nextStoredPage(ctx context.Context, token string) (*Page, error) {
+	page, err := f.availablePageAfter(ctx, token)
+	if err == nil && page.Token == token && !page.CaughtUp {
+		sleep(ctx, firstBackoff)
+	}
+	return page, err
+}
+
+func (f *feed) poll(ctx context.Context, token string, block command) (*Page, error) {
+	fields := recordFields
+	if f.needsErased != nil {
+		fields = recordFieldsWithFormerName
+	}
+	words := slices.Concat(command{"EFEED", "AFTER", token}, f.options.Start.arguments, f.options.Filter.arguments(), block, fields)
 	if f.options.Name != "" {
 		words = append(words, "NAME", f.options.Name)
 	}
-	return pollPage(ctx, func() ([]any, error) { return f.send(ctx, words) })
+	replies, err := retryRead(ctx, func() ([]any, error) { return f.send(ctx, words) })
+	if err != nil {
+		return nil, err
+	}
+	page, err := decodePage(replies[0])
+	if err != nil || f.options.AllowExpired {
+		return page, err
+	}
+	if startsAtEnd := token == "" && f.options.Start.isLatest; page.Expired && !startsAtEnd {
+		if err := f.expiry.check(ctx, token, page); err != nil {
+			return nil, err
+		}
+	}
+	return page, f.checkErased(page, replies[0])
+}
+
+func (f *feed) checkErased(page *Page, reply any) error {
+	var d decoder
+	for i, event := range page.Events {
+		if f.needsErased == nil || event.Name != erasedEventName || !isApplicationStream(event.Stream) {
+			continue
+		}
+		if name := d.formerName(d.array(d.field(reply, "events"))[i]); f.needsErased(event.Stream, name) {
+			return erasedEventError{event: event, formerName: name}
+		}
+	}
+	return d.err
+}
+
+// An erasedEventError means that a read model would omit an erased event.
+type erasedEventError struct {
+	event      Event
+	formerName string
+}
+
+func (e erasedEventError) Unwrap() error { return ErrExpired }
+
+func (e erasedEventError) Error() string {
+	return fmt.Sprintf("the erased event %s, version %d of %s, would be omitted: "+
+		"set OnDeletion in Project and raise the filter's Version, or set AllowExpired",
+		e.formerName, e.event.Version, e.event.Stream)
 }
 
 // pollPage repeats a poll until it returns a page or ctx ends.
@@ -146,12 +209,16 @@ func pollPage(ctx context.Context, send func() ([]any, error)) (*Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	return decodePage(replies[0])
+}
+
+func decodePage(reply any) (*Page, error) {
 	var d decoder
 	page := &Page{
-		Events:   toEvents(d.records(d.field(replies[0], "events"))),
-		Token:    d.text(d.field(replies[0], "token")),
-		CaughtUp: d.boolean(d.field(replies[0], "caught_up")),
-		Expired:  d.boolean(d.field(replies[0], "expired")),
+		Events:   toEvents(d.records(d.field(reply, "events"))),
+		Token:    d.text(d.field(reply, "token")),
+		CaughtUp: d.boolean(d.field(reply, "caught_up")),
+		Expired:  d.boolean(d.field(reply, "expired")),
 	}
 	return page, d.err
 }

@@ -1,8 +1,11 @@
 package sierradb
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"reflect"
+	"unicode/utf8"
 )
 
 const defaultSnapshotInterval = 1000
@@ -16,12 +19,17 @@ type foldSettings struct {
 }
 
 // Snapshots makes a fold cache its state in the stream <stream>~, and continue from the newest snapshot. The result
-// remains that of a full replay. A state that does not read back equal from JSON is not stored. No failure of a
-// snapshot fails the fold: the store logs one warning, and replays the events.
+// remains that of a full replay. No failure of a snapshot fails the fold: the store logs one warning, and replays the
+// events.
 //
-// Folds share snapshots if they have the same evolve function, state type, initial state and Version. The function must
-// therefore depend only on its arguments, and not on captured variables or a receiver.
+// The fold rejects a state type with unexported fields, and returns the state as read back from JSON. A state that does
+// not read back equal is returned unconverted, and is not stored.
+//
+// Folds share snapshots if they have the same Name, Version and initial state.
 type Snapshots struct {
+	// Name identifies the fold, and is required. Include each parameter that the evolve function captures.
+	Name string
+
 	// Every is the number of events after which a fold stores a new snapshot. The default is 1000.
 	Every int
 
@@ -30,6 +38,17 @@ type Snapshots struct {
 }
 
 func (s Snapshots) applyTo(settings *foldSettings) { settings.snapshots = &s }
+
+func (s Snapshots) validate() error {
+	switch {
+	case s.Name == "" || !utf8.ValidString(s.Name):
+		return invalidArgument(`snapshots need a name that identifies the fold, as in Snapshots{Name: "wallet"}`)
+	case s.Every < 0 || s.Version < 0:
+		return invalidArgument("Every and Version of Snapshots must not be negative, got %+v", s)
+	default:
+		return nil
+	}
+}
 
 // AllowTrimmed makes a fold accept a stream that lacks its oldest events. Such a stream gets no snapshots.
 func AllowTrimmed() FoldOption { return allowTrimmed{} }
@@ -41,11 +60,11 @@ func (allowTrimmed) applyTo(settings *foldSettings) { settings.allowTrimmed = tr
 // Fold applies the events of [Tx.Read] to an initial state, and returns the final state. It holds only one page of
 // events in memory. The decision runs again if the stream changes.
 //
-// The function evolve returns the next state, and also receives erased events. It may modify its argument, so create the
-// initial state inside the decision. Fold returns the first error of evolve, or [ErrTrimmed] if the stream lacks its
-// oldest events.
+// Fold calls initial once, which must return a new state. The function evolve returns the next state, may modify its
+// argument, and also receives erased events. Fold returns the first error of evolve, or [ErrTrimmed] if the stream lacks
+// its oldest events.
 func Fold[S any](
-	tx *Tx, stream string, initial S, evolve func(S, Event) (S, error), options ...FoldOption,
+	tx *Tx, stream string, initial func() S, evolve func(S, Event) (S, error), options ...FoldOption,
 ) (S, error) {
 	var none S
 	tx.reading.Add(1)
@@ -78,7 +97,8 @@ func Fold[S any](
 // FoldStore is like [Fold], for a query outside a decision. It also returns [ErrTrimmed] if a trim or a deletion removes
 // events before the running fold has read them.
 func FoldStore[S any](
-	ctx context.Context, store *Store, stream string, initial S, evolve func(S, Event) (S, error), options ...FoldOption,
+	ctx context.Context, store *Store, stream string, initial func() S, evolve func(S, Event) (S, error),
+	options ...FoldOption,
 ) (S, error) {
 	var none S
 	f, err := newFold(store, stream, initial, evolve, options)
@@ -107,23 +127,24 @@ type fold[S any] struct {
 }
 
 func newFold[S any](
-	store *Store, stream string, initial S, evolve func(S, Event) (S, error), options []FoldOption,
+	store *Store, stream string, initial func() S, evolve func(S, Event) (S, error), options []FoldOption,
 ) (*fold[S], error) {
-	if evolve == nil {
-		return nil, invalidArgument("a fold needs an evolve function")
+	if initial == nil || evolve == nil {
+		return nil, invalidArgument("a fold needs a function that returns the initial state, and an evolve function")
 	}
-	f := &fold[S]{store: store, stream: stream, evolve: evolve, state: initial}
+	f := &fold[S]{store: store, stream: stream, evolve: evolve}
 	for _, option := range options {
 		if option != nil {
 			option.applyTo(&f.foldSettings)
 		}
 	}
 	if s := f.snapshots; s != nil {
-		if s.Every < 0 || s.Version < 0 {
-			return nil, invalidArgument("Every and Version of Snapshots must not be negative, got %+v", *s)
+		if err := cmp.Or(s.validate(), checkStateType(reflect.TypeFor[S]())); err != nil {
+			return nil, err
 		}
 		s.Every = positiveOr(s.Every, defaultSnapshotInterval)
 	}
+	f.state = initial()
 	return f, nil
 }
 
@@ -131,52 +152,71 @@ func (f *fold[S]) run(ctx context.Context) error {
 	if f.snapshots == nil {
 		return f.replayAll(ctx)
 	}
+	cache, err := f.runWithSnapshots(ctx)
+	if err != nil {
+		return err
+	}
+
+	encoded, decoded, err := roundTripState(f.state)
+	if err == nil {
+		f.state = decoded
+	}
+	if cache == nil || !f.isSnapshotDue(cache.head) {
+		return nil
+	}
+	if err == nil {
+		err = cache.save(ctx, encoded)
+	}
+	if err != nil {
+		warnOfSnapshots[S](ctx, f.store, f.stream, "cannot store a snapshot", err)
+	}
+	return nil
+}
+
+// runWithSnapshots computes the state, and returns the cache if the fold has ended at the cache's head.
+func (f *fold[S]) runWithSnapshots(ctx context.Context) (*snapshotCache[S], error) {
 	// The head is read before any other event, so an erasure of the events that the fold has read also erases the head.
 	head := newHistory(selection{stream: f.stream, last: 1})
 	if err := f.store.update(ctx, head); err != nil {
-		return err
+		return nil, err
 	}
 	isComplete := len(head.records) == 1 && head.life.first == head.life.begins
 	if !isComplete || head.version-head.life.begins+1 < int64(f.snapshots.Every) {
-		return f.replayAll(ctx)
+		return nil, f.replayAll(ctx)
 	}
 
-	cache, err := openSnapshots(f.store, head, f.state, f.evolve, f.snapshots.Version)
+	cache, err := openSnapshots(f.store, head, f.state, *f.snapshots)
 	var base *snapshot[S]
 	if err == nil {
 		base, err = cache.find(ctx)
 	}
 	if err != nil {
 		warnOfSnapshots[S](ctx, f.store, f.stream, "cannot load a snapshot", err)
-		return f.replayAll(ctx)
+		return nil, f.replayAll(ctx)
 	}
-	return f.runCached(ctx, cache, base)
+
+	err = f.runCached(ctx, cache, base)
+	if _, ok := err.(overtakenError); ok && f.applied == 0 {
+		return nil, f.replayAll(ctx)
+	}
+	return cache, err
 }
 
 // runCached folds up to the head of the cache. The base may be nil.
 func (f *fold[S]) runCached(ctx context.Context, cache *snapshotCache[S], base *snapshot[S]) error {
-	head, err := cache.head, errStaleSnapshot
 	if base != nil {
-		err = f.resume(ctx, cache, base)
-	}
-	if err == errStaleSnapshot {
-		f.replay = newPinnedReplay(head, head.life.begins, f.allowTrimmed)
-		err = f.replay.run(ctx, f.store, f.apply)
-	}
-	if _, ok := err.(overtakenError); ok && f.applied == 0 {
-		return f.replayAll(ctx)
-	}
-	if err != nil {
-		return err
-	}
-
-	isDue := f.applied >= f.snapshots.Every && f.replay.isComplete()
-	if last := f.replay.last; isDue && *last == head.records[0] && last.name != erasedEventName {
-		if err := cache.save(ctx, f.state); err != nil {
-			warnOfSnapshots[S](ctx, f.store, f.stream, "cannot store a snapshot", err)
+		if err := f.resume(ctx, cache, base); err != errStaleSnapshot {
+			return err
 		}
 	}
-	return nil
+	f.replay = newPinnedReplay(cache.head, cache.head.life.begins, f.allowTrimmed)
+	return f.replay.run(ctx, f.store, f.apply)
+}
+
+func (f *fold[S]) isSnapshotDue(head *history) bool {
+	last := f.replay.last
+	return f.applied >= f.snapshots.Every && f.replay.isComplete() &&
+		*last == head.records[0] && last.name != erasedEventName
 }
 
 // resume applies the events after a snapshot. It leaves the state unchanged if it returns errStaleSnapshot.

@@ -13,7 +13,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-var everyThree = Snapshots{Every: 3, Version: 1}
+var everyThree = Snapshots{Name: "test", Every: 3, Version: 1}
+
+func zero() int { return 0 }
+
+func noneSeen() map[int64]string { return map[int64]string{} }
 
 // collect modifies its argument, and has a state that shows each event.
 func collect(seen map[int64]string, event Event) (map[int64]string, error) {
@@ -22,7 +26,7 @@ func collect(seen map[int64]string, event Event) (map[int64]string, error) {
 }
 
 func (f fixture) fold(options ...FoldOption) (map[int64]string, error) {
-	return FoldStore(f.ctx, f.Store, f.stream, map[int64]string{}, collect, options...)
+	return FoldStore(f.ctx, f.Store, f.stream, noneSeen, collect, options...)
 }
 
 func (f fixture) replayed() (map[int64]string, error) {
@@ -43,7 +47,7 @@ func collectAll(events []Event, err error) (map[int64]string, error) {
 // countCalls returns the length of the stream, and the number of events that the fold has applied.
 func (f fixture) countCalls(initial int, snapshots Snapshots) [2]int {
 	var c callCounter
-	return [2]int{must(FoldStore(f.ctx, f.Store, f.stream, initial, c.evolve, snapshots)), int(c)}
+	return [2]int{must(FoldStore(f.ctx, f.Store, f.stream, func() int { return initial }, c.evolve, snapshots)), int(c)}
 }
 
 type callCounter int
@@ -116,14 +120,14 @@ func TestServerFoldEqualsAFullReplay(t *testing.T) {
 			default:
 				must(f.Append(f.ctx, f.stream, Any, slices.Repeat([]NewEvent{{Name: "Added", Data: step}}, 1+random.IntN(3))...))
 			}
-			snapshots := Snapshots{Every: 1 + random.IntN(4), Version: version}
+			snapshots := Snapshots{Name: "test", Every: 1 + random.IntN(4), Version: version}
 			want, wantErr := f.replayed()
 			got, err := Decide(f.ctx, f.Store, func(tx *Tx) (map[int64]string, error) {
-				return Fold(tx, f.stream, map[int64]string{}, collect, snapshots)
+				return Fold(tx, f.stream, noneSeen, collect, snapshots)
 			})
 			equal(t, got, want)
 			equal(t, err, wantErr)
-			equal(t, must(f.fold(snapshots, AllowTrimmed())), must(collectAll(f.Read(f.ctx, f.stream))))
+			equal(t, must(f.fold(snapshots, AllowTrimmed())), must(collectAll(f.ReadRemaining(f.ctx, f.stream))))
 			if t.Failed() {
 				t.Fatalf("seed %d, step %d", seed, step)
 			}
@@ -145,9 +149,9 @@ func TestServerFoldContinuesFromItsOwnSnapshot(t *testing.T) {
 	equal(t, f.snapshotNames(), "Snapshot")
 
 	equal(t, f.countCalls(10, everyThree), [2]int{15, 5})
-	equal(t, f.countCalls(0, Snapshots{Every: 3, Version: 2}), [2]int{5, 5})
+	equal(t, f.countCalls(0, Snapshots{Name: "test", Every: 3, Version: 2}), [2]int{5, 5})
 	double := func(count int, _ Event) (int, error) { return count + 2, nil }
-	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, 0, double, everyThree)), 10)
+	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, zero, double, Snapshots{Name: "double", Every: 3, Version: 1})), 10)
 	equal(t, f.countCalls(0, everyThree), [2]int{5, 2})
 
 	must(f.Erase(f.ctx, f.stream))
@@ -162,17 +166,19 @@ func TestServerFoldIgnoresForeignSnapshots(t *testing.T) {
 	own := must(f.Read(f.ctx, f.stream+"~"))[0]
 	var label snapshotLabel
 	errorIs(t, own.DecodeMetadata(&label), nil)
-	equal(t, label, snapshotLabel{label.Fold, 1, 2, must(f.Read(f.ctx, f.stream))[2].ID})
+	equal(t, label, snapshotLabel{"go/test", 1, string(fingerprintOf([]byte("0"))), 2, must(f.Read(f.ctx, f.stream))[2].ID})
 	add := func(payload string, metadata any) {
 		must(f.Append(f.ctx, f.stream+"~", Any, NewEvent{Name: "Snapshot", Data: []byte(payload), Metadata: metadata}))
 	}
 
 	add("99", map[string]int{"stream_version": 2})
 	add("unreadable", label)
+	add("99", snapshotLabel{"go-0123456789abcdef", 1, "", 2, label.LastEventID}) // without a name
+	add("99", snapshotLabel{"python/test", 1, label.FoldInitial, 2, label.LastEventID})
 	add("99", []byte{0xff})
-	add("99", snapshotLabel{label.Fold, 1, 3, label.LastEventID})
+	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, 3, label.LastEventID})
 	equal(t, f.countCalls(0, everyThree), [2]int{3, 0})
-	add("99", snapshotLabel{label.Fold, 1, 2, newUUID()}) // as after a restore
+	add("99", snapshotLabel{label.Fold, 1, label.FoldInitial, 2, newUUID()}) // as after a restore
 	equal(t, f.countCalls(0, everyThree), [2]int{3, 3})
 	for range maxSnapshotsExamined {
 		equal(t, f.countCalls(0, everyThree), [2]int{3, 0})
@@ -204,7 +210,7 @@ func TestServerErasureDuringAFoldPreventsTheSnapshot(t *testing.T) {
 		}
 		return count + 1, nil
 	}
-	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, 0, erase, everyThree)), 3)
+	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, zero, erase, everyThree)), 3)
 	equal(t, f.snapshotNames(), "")
 }
 
@@ -271,7 +277,7 @@ func TestServerFailingSnapshotsWarnOnce(t *testing.T) {
 		for range 2 {
 			equal(t, len(must(Decide(within(t, 3*time.Second), f.Store, func(tx *Tx) (map[int64]string, error) {
 				tx.Append(f.other, added)
-				return Fold(tx, f.stream, map[int64]string{}, collect, everyThree)
+				return Fold(tx, f.stream, noneSeen, collect, everyThree)
 			}))), 3)
 		}
 		equal(t, strings.Count(log.String(), "a fold cannot"), 1)
@@ -283,12 +289,12 @@ func TestServerFoldWithoutAPlaceOrAFormForSnapshots(t *testing.T) {
 	f.fill(3)
 	type counter struct {
 		Count int
-		step  int
+		Step  int `json:"-"`
 	}
-	evolve := func(c counter, _ Event) (counter, error) { return counter{Count: c.Count + 1 + c.step}, nil }
-	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, counter{}, evolve, everyThree)).Count, 3)
-	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, counter{step: 5}, evolve, everyThree)).Count, 8)
-	contains(t, log.String(), "the unexported field step")
+	evolve := func(c counter, _ Event) (counter, error) { return counter{Count: c.Count + 1 + c.Step}, nil }
+	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, func() counter { return counter{} }, evolve, everyThree)).Count, 3)
+	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, func() counter { return counter{Step: 5} }, evolve, everyThree)).Count, 8)
+	contains(t, log.String(), "the field Step")
 
 	f.stream = strings.Repeat("x", 255-36) + newUUID()
 	f.fill(3)
@@ -302,7 +308,7 @@ func TestServerFoldJoinsTheConflictCheck(t *testing.T) {
 		f.fill(3)
 		var seen []int
 		must(Decide(f.ctx, f.Store, func(tx *Tx) (int, error) {
-			seen = append(seen, len(must(Fold(tx, f.stream, map[int64]string{}, collect, options...))))
+			seen = append(seen, len(must(Fold(tx, f.stream, noneSeen, collect, options...))))
 			switch len(seen) {
 			case 1:
 				f.fill(1)
@@ -323,7 +329,7 @@ func TestServerFoldHasAReadPosition(t *testing.T) {
 	last := must(f.ReadLast(f.ctx, f.stream, 1))[0]
 	for range 2 { // the second fold has no tail
 		outcome := must(Execute(f.ctx, f.Store, ExecuteOptions{}, func(tx *Tx) (map[int64]string, error) {
-			return Fold(tx, f.stream, map[int64]string{}, collect, everyThree)
+			return Fold(tx, f.stream, noneSeen, collect, everyThree)
 		}))
 		equal(t, outcome.ReadPositions, []Position{{last.Partition, last.Sequence}})
 	}
@@ -345,7 +351,7 @@ func TestServerChangesBetweenThePagesOfAFold(t *testing.T) {
 			errorIs(t, err, ErrTrimmed)
 			f := racing(trim...)
 			equal(t, must(Decide(f.ctx, f.Store, func(tx *Tx) (int, error) {
-				seen, err := Fold(tx, f.stream, map[int64]string{}, collect, options...)
+				seen, err := Fold(tx, f.stream, noneSeen, collect, options...)
 				return len(seen), err
 			})), remaining)
 		}
@@ -385,10 +391,10 @@ func TestFoldOfAStreamWithLostEvents(t *testing.T) {
 	})
 	for _, snapshots := range []FoldOption{nil, everyThree} {
 		_, err := Decide(within(t, time.Minute), store, func(tx *Tx) (int, error) {
-			return Fold(tx, "a", 0, new(callCounter).evolve, snapshots)
+			return Fold(tx, "a", zero, new(callCounter).evolve, snapshots)
 		})
 		errorIs(t, err, ErrTrimmed)
-		equal(t, must(FoldStore(t.Context(), store, "a", 0, new(callCounter).evolve, snapshots, AllowTrimmed())), 4)
+		equal(t, must(FoldStore(t.Context(), store, "a", zero, new(callCounter).evolve, snapshots, AllowTrimmed())), 4)
 	}
 }
 
@@ -399,7 +405,7 @@ func TestFoldWaitsForALaggingNodeAndNoticesARestore(t *testing.T) {
 			pages = pages[1:]
 			return page, nil
 		})
-		return FoldStore(t.Context(), store, "a", map[int64]string{}, collect)
+		return FoldStore(t.Context(), store, "a", noneSeen, collect)
 	}
 	equal(t, len(must(fold(scanReply(2, 0), scanReply(2), scanReply(3, 1, 2, 3)))), 3)
 	_, err := fold(scanReply(2, 0), scanReply(1, 1))
@@ -413,27 +419,55 @@ func TestFoldErrors(t *testing.T) {
 	var leaked *Tx
 	_, err := Decide(t.Context(), store, func(tx *Tx) (int, error) {
 		leaked = tx
-		return Fold(tx, "a", 0, failing)
+		return Fold(tx, "a", zero, failing)
 	})
 	equal(t, err, failure)
-	_, err = Fold(leaked, "a", 0, failing)
+	_, err = Fold(leaked, "a", zero, failing)
 	errorIs(t, err, ErrTxDone)
-	_, err = FoldStore(t.Context(), store, "a", 0, nil)
+	_, err = FoldStore(t.Context(), store, "a", zero, nil)
 	contains(t, errorAs[*Error](t, err).Message, "evolve")
-	_, err = FoldStore(t.Context(), store, "a", 0, failing, Snapshots{Every: -1})
+	_, err = FoldStore(t.Context(), store, "a", zero, failing, Snapshots{Name: "test", Every: -1})
 	contains(t, errorAs[*Error](t, err).Message, "Every")
+	_, err = FoldStore(t.Context(), store, "a", zero, failing, Snapshots{Every: 3})
+	contains(t, errorAs[*Error](t, err).Message, "Name:")
+	_, err = FoldStore(t.Context(), store, "a", nil, failing)
+	contains(t, errorAs[*Error](t, err).Message, "initial state")
+
+	type private struct{ count int }
+	keep := func(state private, _ Event) (private, error) { return state, nil }
+	_, err = FoldStore(t.Context(), store, "a", func() private { return private{} }, keep, everyThree)
+	contains(t, errorAs[*Error](t, err).Message, "unexported field count")
+	equal(t, must(FoldStore(t.Context(), store, "a", func() private { return private{1} }, keep)).count, 1)
 }
 
-func TestServerWorkersSkipOnlyTheSnapshotsOfFolds(t *testing.T) {
+func TestFoldWithSnapshotsReturnsTheStateAsReadBack(t *testing.T) {
+	store := scriptedStore(func(context.Context, string) ([]any, error) { return scanReply(0, 0), nil })
+	now := time.Now()
+	stamp := func(time.Time, Event) (time.Time, error) { return now, nil }
+	hasMonotonicClock := func(options ...FoldOption) bool {
+		state := must(FoldStore(t.Context(), store, "a", func() time.Time { return time.Time{} }, stamp, options...))
+		return state != state.Round(0)
+	}
+	equal(t, hasMonotonicClock(), true)
+	equal(t, hasMonotonicClock(everyThree), false)
+
+	calls := 0
+	initial := func() any { calls++; return nil }
+	toInteger := func(any, Event) (any, error) { return 1, nil } // reads back as a float64
+	equal(t, must(FoldStore(t.Context(), store, "a", initial, toInteger, everyThree)), any(1))
+	equal(t, calls, 1)
+}
+
+func TestServerWorkersSkipTheSnapshotsOfAllClients(t *testing.T) {
 	f := newFixture(t)
 	f.fill(3)
 	must(f.fold(everyThree))
-	must(f.Append(f.ctx, f.stream+"~", Any, NewEvent{Name: "Snapshot", Metadata: map[string]int{"stream_version": 2}}))
+	must(f.Append(f.ctx, f.stream+"~", Any, NewEvent{Name: "Snapshot", Metadata: map[string]int{"stream_version": 2}}, added))
 	ctx, stop := context.WithCancel(f.ctx)
 	defer stop()
 	options := WorkOptions{Filter: Filter{Prefixes: []string{f.stream + "~"}}}
 	errorIs(t, f.WorkWith(ctx, newUUID(), options, func(_ context.Context, event Event) error {
-		equal(t, event.Version, 1)
+		equal(t, event.Version, 2)
 		stop()
 		return nil
 	}), nil)

@@ -97,11 +97,11 @@ func (p *handlerPool) ageVerdicts() {
 // handle calls the handler, and sends a verdict however the handler ends. It runs in a goroutine of its own.
 func (p *handlerPool) handle(event Event) {
 	v := verdict{key: keyOf(event), eventID: event.ID}
-	if isFoldSnapshot(event) {
+	if isSnapshot(event) {
 		p.finished <- v
 		return
 	}
-	ctx, endSpan := p.store.startHandler(p.handling, p.group, event)
+	ctx, endSpan := p.store.startEventSpan(p.handling, p.group, event)
 	fail := func(failure error, details ...any) {
 		attributes := append([]any{"stream", event.Stream, "version", event.Version, "error", failure}, details...)
 		slog.WarnContext(ctx, "sierradb: rejecting an event", attributes...)

@@ -232,7 +232,13 @@ func (h *history) checkComplete() error {
 	if h.from > 0 && h.life.begins >= h.from {
 		return fmt.Errorf("%s was deleted after version %d: %w", h.stream, h.from-1, ErrTrimmed)
 	}
-	if int64(len(h.records)) <= h.version-h.start() {
+	return h.checkNoneOmitted()
+}
+
+// checkNoneOmitted returns an error if an event of the selection is missing.
+func (h *history) checkNoneOmitted() error {
+	isDeleted := h.from > 0 && h.life.begins > h.from
+	if isDeleted || int64(len(h.records)) <= h.version-h.start() {
 		return fmt.Errorf("%s: %w", h.stream, ErrTrimmed)
 	}
 	return nil

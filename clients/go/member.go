@@ -3,10 +3,12 @@ package sierradb
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -35,7 +37,8 @@ type member struct {
 	polls      session
 	extensions session
 
-	mayBeInGroup bool
+	mayBeInGroup    bool
+	withoutComplete connection // the last connection whose node has rejected the option COMPLETE
 }
 
 func newMember(store *Store, name string, options WorkOptions) *member {
@@ -62,7 +65,7 @@ func (m *member) leave(ctx context.Context, last settlement) {
 	_, err := retryRead(ctx, func() ([]any, error) {
 		attempt, cancel := context.WithTimeout(ctx, urgentTimeout)
 		defer cancel()
-		return m.poll(attempt, last, "LEAVE")
+		return m.send(attempt, append(m.pollCommand(last), "LEAVE"))
 	})
 	if err != nil && last.token != "" {
 		slog.WarnContext(ctx, "sierradb: cannot acknowledge the last page, so it may be delivered again",
@@ -72,9 +75,37 @@ func (m *member) leave(ctx context.Context, last settlement) {
 }
 
 // poll settles the previous page and asks for the next.
-func (m *member) poll(ctx context.Context, previous settlement, extra ...any) ([]any, error) {
+func (m *member) poll(ctx context.Context, previous settlement) ([]any, error) {
+	words := m.pollCommand(previous)
+	if m.options.AllowExpired {
+		return m.send(ctx, words)
+	}
+	if m.withoutComplete == nil || m.withoutComplete != m.polls.conn {
+		replies, err := m.send(ctx, append(words, "COMPLETE"))
+		if errors.Is(err, ErrExpired) {
+			return nil, fmt.Errorf("group %s: %w; %s", m.group.name, err, expiryAdvice)
+		}
+		if !hasCode(err, "INVALIDARG") || !strings.HasSuffix(err.Error(), "but got 'COMPLETE'") {
+			return replies, err
+		}
+		m.withoutComplete = m.polls.conn
+	}
+	return m.pollWithoutComplete(ctx, words)
+}
+
+// pollWithoutComplete polls a node that can only report expired events of any stream, after it has passed them.
+func (m *member) pollWithoutComplete(ctx context.Context, words command) ([]any, error) {
+	replies, err := m.send(ctx, words)
+	if d := new(decoder); err == nil && d.boolean(d.field(replies[0], "expired")) {
+		slog.WarnContext(ctx, "sierradb: the group has passed expired events, which may match its filter; "+
+			"upgrade the server, so that the worker stops before such events", "group", m.group.name)
+	}
+	return replies, err
+}
+
+func (m *member) send(ctx context.Context, words command) ([]any, error) {
 	m.mayBeInGroup = true
-	replies, err := m.polls.send(ctx, append(m.pollCommand(previous), extra...))
+	replies, err := m.polls.send(ctx, words)
 	if err != nil && m.isSupersededBy(err) {
 		m.mayBeInGroup = false
 		return nil, errSuperseded
@@ -102,7 +133,8 @@ func (m *member) pollCommand(previous settlement) command {
 	if len(previous.holds) > 0 {
 		block = holdingBlock
 	}
-	return slices.Concat(words, m.options.Start.arguments, m.options.Filter.pollArguments(block))
+	return slices.Concat(words, m.options.Start.arguments, m.options.Filter.arguments(),
+		command{"BLOCK", block.Milliseconds()}, recordFields)
 }
 
 // extend renews the member's claim on its partitions until ctx ends, or until the group has removed the member.

@@ -6,8 +6,8 @@ import "github.com/redis/go-redis/v9"
 //
 //	store, err := sierradb.Options{Tracer: sierraotel.Tracer{}}.Connect(url)
 type Options struct {
-	// Tracer enables tracing. The store then adds traceparent, correlation_id and causation_id to the metadata of new
-	// events, and runs each handler of Project and Work in a span.
+	// Tracer enables tracing. The store then adds traceparent, tracestate, correlation_id and causation_id to the
+	// metadata of new events. Work starts a span for each event, and Project for each page.
 	Tracer Tracer
 }
 

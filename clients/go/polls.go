@@ -3,7 +3,8 @@ package sierradb
 import (
 	"context"
 	"database/sql"
-	"errors"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,8 +27,9 @@ var pollers = struct {
 }{byKey: map[pollerKey]*poller{}}
 
 type pollerKey struct {
-	db           *sql.DB
-	name, schema string
+	db     *sql.DB
+	name   string
+	tables string // separated by NUL
 }
 
 // A poller reads a checkpoint for all calls of the process that wait for it.
@@ -51,7 +53,8 @@ type reading struct {
 }
 
 // joinPoller returns a poller that the caller must leave.
-func joinPoller(ctx context.Context, key pollerKey) *poller {
+func joinPoller(ctx context.Context, db *sql.DB, name string, tables []string) *poller {
+	key := pollerKey{db: db, name: name, tables: strings.Join(tables, "\x00")}
 	pollers.Lock()
 	defer pollers.Unlock()
 	p := pollers.byKey[key]
@@ -59,7 +62,7 @@ func joinPoller(ctx context.Context, key pollerKey) *poller {
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		p = &poller{key: key, stop: stop, requests: make(chan *reading, 1), arrivals: make(chan struct{}, 1)}
 		pollers.byKey[key] = p
-		go p.run(ctx, limits.Grace)
+		go p.run(ctx, slices.Clone(tables), limits.Grace)
 	} else if len(p.arrivals) == 0 {
 		p.arrivals <- struct{}{}
 	}
@@ -100,13 +103,13 @@ func (p *poller) begin(ctx context.Context) *reading {
 	}
 }
 
-func (p *poller) run(ctx context.Context, grace time.Duration) {
+func (p *poller) run(ctx context.Context, tables []string, grace time.Duration) {
 	pool := openPool(p.key.db)
 	defer pool.close()
 	querying, cancel := withGrace(ctx, grace) // interrupting a query costs its connection
 	defer cancel()
 
-	c := checkpoint{pool: pool, name: p.key.name, schema: p.key.schema}
+	c := checkpoint{pool: pool, name: p.key.name, tableNames: tables}
 	renewedAt := time.Now()
 	for pause := firstWaitPause; ctx.Err() == nil; pause = p.pause(ctx, pause) {
 		r := p.begin(ctx)
@@ -121,9 +124,6 @@ func (p *poller) run(ctx context.Context, grace time.Duration) {
 			}
 			return err
 		})
-		if errors.Is(r.err, errTableVanished) {
-			c.foundIn = "" // for the calls that arrive later
-		}
 		close(r.done)
 	}
 }

@@ -1,7 +1,9 @@
 package sierradb
 
 import (
+	"context"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -10,29 +12,40 @@ import (
 
 // All settings are local to a transaction, as PgBouncer requires.
 const (
-	idleMillis = "30000"
+	idleMillis       = "30000"
+	maxKnownBackends = 16
 
 	selectReadOnly = "current_setting('transaction_read_only') = 'on'"
 
-	findPostgresTable = `
-		SELECT coalesce((
-			SELECT nspname::text FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
-			WHERE pg_class.oid = to_regclass($1)), '')`
+	selectTables = `
+		SELECT json_agg(
+			json_build_object('schema', nspname, 'name', relname, 'has_row_security', row_security_active(pg_class.oid))
+			ORDER BY place)::text
+		FROM json_array_elements_text($1::text::json) WITH ORDINALITY AS given (name, place)
+			LEFT JOIN pg_class ON pg_class.oid = to_regclass(given.name)
+			LEFT JOIN pg_namespace ON pg_namespace.oid = relnamespace`
+
+	selectCheckpointSchemas = `
+		SELECT coalesce(json_agg(nspname ORDER BY array_position(current_schemas(true), nspname), nspname)::text, '[]')
+		FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+		WHERE relname = '` + checkpointTable + `' AND ($1 OR nspname = ANY (current_schemas(true)))
+			AND has_table_privilege(pg_class.oid, 'SELECT')`
 
 	// The idle timeout unlocks the checkpoint of an instance that has frozen or vanished. It replaces only a longer
-	// default of the server. Reading pg_settings takes a millisecond, so $4 passes the earlier result for the backend
-	// $2 and its timeout $3. OFFSET makes the subquery read the settings before the outer query changes them.
+	// default of the server. Reading pg_settings takes a millisecond, so $2 passes the earlier results by backend and
+	// timeout. OFFSET makes the subquery read the settings before the outer query changes them.
 	applySettings = `
-		SELECT backend, search_path, lock_timeout, idle_timeout, limits_idle_time, set_config('lock_timeout', $1, true),
+		SELECT backend, current_setting('role'), search_path, lock_timeout, idle_timeout, limits_idle_time,
+			set_config('lock_timeout', $1, true),
 			CASE WHEN limits_idle_time THEN set_config('idle_in_transaction_session_timeout', '` + idleMillis + `', true) END
 		FROM (
 			SELECT backend, search_path, lock_timeout, idle_timeout,
-				CASE WHEN backend = $2 AND idle_timeout = $3 THEN $4::boolean ELSE EXISTS (
+				coalesce(($2::text::jsonb ->> (backend || ' ' || idle_timeout))::boolean, EXISTS (
 					SELECT FROM pg_settings
 					WHERE name = 'idle_in_transaction_session_timeout'
 						AND source NOT IN ('global', 'database', 'user', 'database user', 'client', 'session')
 						AND CASE WHEN vartype = 'integer' THEN setting::bigint NOT BETWEEN 1 AND ` + idleMillis + ` END
-				) END AS limits_idle_time
+				)) AS limits_idle_time
 			FROM pg_backend_pid() AS backend, current_setting('search_path') AS search_path,
 				current_setting('lock_timeout') AS lock_timeout,
 				current_setting('idle_in_transaction_session_timeout') AS idle_timeout
@@ -44,27 +57,60 @@ const (
 		"SELECT current_setting('a handler must not commit the transaction')"
 	allowCommit = "CLOSE sierradb_page"
 
+	restoreRole = "SELECT pg_catalog.set_config('role', %[1]s, true) WHERE pg_catalog.current_setting('role') <> %[1]s"
+
 	// Deferred triggers keep the handler's search path until the commit.
 	restoreSearchPath = `
 		SELECT pg_catalog.set_config('search_path', %[1]s, false), pg_catalog.set_config('search_path', path, true)
 		FROM (SELECT pg_catalog.current_setting('search_path') AS path OFFSET 0) AS handler WHERE path <> %[1]s`
 )
 
+func lookUpPostgresTables(ctx context.Context, l *lease, names []string) (tables []table, err error) {
+	list, _ := json.Marshal(names) // strings always have a JSON form
+	err = queryJSON(ctx, l, selectTables, string(list), &tables)
+	return tables, err
+}
+
+func postgresCheckpointSchemas(ctx context.Context, l *lease, scope schemaScope) (schemas []string, err error) {
+	err = queryJSON(ctx, l, selectCheckpointSchemas, scope == inAnySchema, &schemas)
+	return schemas, err
+}
+
+// queryJSON exchanges lists as JSON, because the drivers have no common type for arrays.
+func queryJSON(ctx context.Context, l *lease, query string, argument, result any) error {
+	var text string
+	if err := l.queryRow(ctx, query, []any{argument}, &text); err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(text), result)
+}
+
 // postgresSettings holds what a transaction has found on its backend.
 type postgresSettings struct {
 	backend        int64
+	role           string
 	searchPath     string
 	lockTimeout    string
 	idleTimeout    string
 	limitsIdleTime bool
+
+	known map[string]bool // limitsIdleTime of the recent backends
 }
 
 // apply sets the timeouts of a new transaction, and replaces the values of the previous transaction.
 func (s *postgresSettings) apply(l *lease, tx *sql.Tx) error {
-	var found postgresSettings
+	if s.known == nil || len(s.known) > maxKnownBackends {
+		s.known = map[string]bool{}
+	}
+	known, _ := json.Marshal(s.known) // the map always has a JSON form
+	found := postgresSettings{known: s.known}
 	var ignored any
-	err := tx.QueryRowContext(l.ctx, applySettings, lockTimeout(), s.backend, s.idleTimeout, s.limitsIdleTime).Scan(
-		&found.backend, &found.searchPath, &found.lockTimeout, &found.idleTimeout, &found.limitsIdleTime, &ignored, &ignored)
+	err := tx.QueryRowContext(l.ctx, applySettings, lockTimeout(), string(known)).Scan(
+		&found.backend, &found.role, &found.searchPath, &found.lockTimeout, &found.idleTimeout, &found.limitsIdleTime,
+		&ignored, &ignored)
+	if err == nil {
+		found.known[fmt.Sprint(found.backend, " ", found.idleTimeout)] = found.limitsIdleTime
+	}
 	*s = found
 	return err
 }
@@ -74,7 +120,8 @@ func (s *postgresSettings) beforeHandlers() string {
 }
 
 func (s *postgresSettings) afterHandlers() string {
-	return allowCommit + "; " + fmt.Sprintf(restoreSearchPath, quoteLiteral(s.searchPath))
+	return allowCommit + "; " + fmt.Sprintf(restoreRole, quoteLiteral(s.role)) + "; " +
+		fmt.Sprintf(restoreSearchPath, quoteLiteral(s.searchPath))
 }
 
 // lockBeforeSnapshot locks a table at the start of a transaction. A query would take the snapshot, but SHOW, SET and

@@ -7,16 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"slices"
 	"time"
 )
 
 const (
 	rebuildAdvice = "call Reset, or rebuild the read model under a new name, into new tables beside the old ones"
-
-	// lockedPollTimeout limits a poll for which an instance holds the checkpoint's lock.
-	lockedPollTimeout = 3 * time.Second
 
 	supersededLogInterval = time.Minute
 )
@@ -27,45 +23,48 @@ var errCaughtUp = errors.New("the read model has caught up")
 // error, and neither commit nor roll back. After a rollback, the handler receives the page's events again.
 type ProjectHandler = func(ctx context.Context, tx *sql.Tx, event Event) error
 
-// ProjectOptions holds the optional settings of [Store.Project].
+// ProjectOptions holds the settings of [Store.Project]. Tables and the filter's Names are required.
 type ProjectOptions struct {
+	// Filter must list the names of all events that the handler knows.
 	Filter Filter
 
-	// OnDeletion receives the tombstones StreamErased and StreamTrimmed of the streams with the filter's prefixes.
-	// Adding or removing this handler changes the filter.
+	// Tables lists the tables that only this read model changes, as SQL names them: orders, tenant.orders or "Orders".
+	// They must be in one schema, which also holds the checkpoint.
+	Tables []string
+
+	// OnDeletion receives the tombstones StreamErased and StreamTrimmed of the streams with the filter's prefixes. With
+	// this handler, erased events are no error. Adding or removing the handler changes the filter.
 	OnDeletion ProjectHandler
 
-	// AllowExpired skips the events that expired before the read model reached them, instead of returning ErrExpired.
+	// AllowExpired skips the events that expired or were erased before the read model reached them, instead of
+	// returning ErrExpired.
 	AllowExpired bool
 
 	// UntilCaughtUp makes Project return once the read model has reached the end of the feed. If the context ends
 	// first, Project returns the context's error.
 	UntilCaughtUp bool
-
-	// Schema is the schema of the checkpoint table, or on SQLite an attached database. By default, Project uses the
-	// first table on the search path. The option does not change the search path of the handlers.
-	Schema string
-
-	// RequireTable makes Project fail if the checkpoint table is missing, instead of creating the table and applying
-	// all events again.
-	RequireTable bool
 }
 
-// feedFilter adds the tombstones that OnDeletion needs. The server accepts ERASURES only with a prefix.
+// feedFilter adds the erased events, and the tombstones that OnDeletion needs. The server accepts ERASURES only with a
+// prefix.
 func (o ProjectOptions) feedFilter() Filter {
-	filter := o.Filter
+	filter, added := o.Filter, []string{erasedEventName}
 	if o.OnDeletion != nil {
-		filter.Erasures = len(filter.Prefixes) > 0
-		if !filter.Erasures && len(filter.Names) > 0 {
-			filter.Names = slices.Concat(filter.Names, []string{streamErased, streamTrimmed})
+		if filter.Erasures = len(filter.Prefixes) > 0; !filter.Erasures {
+			added = append(added, streamErased, streamTrimmed)
 		}
 	}
+	filter.Names = sortedSet(slices.Concat(filter.Names, added))
 	return filter
 }
 
 // Project keeps a read model in SQLite or PostgreSQL up to date, and returns nil when the context ends. It commits each
-// page of events together with a checkpoint in the table sierradb_read_models, which it creates at its start if
-// necessary. Any number of instances can run with the same name, and each event is applied once.
+// page of events together with a checkpoint in the table sierradb_read_models, which it creates beside the read model's
+// tables if necessary. Any number of instances can run with the same name, and each event is applied once.
+//
+// Project returns a [ProjectionError] if a table is missing, has rows without a checkpoint, or has been emptied. It
+// returns [ErrMissedEvents] if a wider filter selects events that the checkpoint has passed, and [ErrExpired] at an
+// expired or erased event.
 //
 // An instance with a higher Version in its filter supersedes the other instances. A superseded instance logs a warning
 // and waits for the end of its context, or returns [ErrSuperseded] with UntilCaughtUp.
@@ -84,10 +83,10 @@ func (s *Store) Project(
 	if name == "" || db == nil || handler == nil {
 		return invalidArgument("Project needs a name, a database and a handler")
 	}
-	if options.Filter.Version < 0 {
-		return invalidArgument("the filter's Version must not be negative, got %d", options.Filter.Version)
+	if len(options.Tables) == 0 {
+		return invalidArgument(`Project needs the tables that the handler changes, as in Tables: []string{"orders"}`)
 	}
-	if err := checkSchema(options.Schema); err != nil {
+	if err := cmp.Or(checkReadModel(name, options.Tables), checkReadModelFilter(options.Filter)); err != nil {
 		return err
 	}
 	pool := openPool(db)
@@ -96,10 +95,13 @@ func (s *Store) Project(
 		handling:   ctx,
 		options:    options,
 		handler:    handler,
-		feed:       newFeed(s, FollowOptions{Name: name, Filter: options.feedFilter()}),
-		checkpoint: checkpoint{pool: pool, name: name, schema: options.Schema},
+		definition: definition{OnDeletion: options.OnDeletion != nil}.withFilter(options.Filter),
+		feed:       newFeed(s, FollowOptions{Name: name, Filter: options.feedFilter(), AllowExpired: options.AllowExpired}),
+		checkpoint: checkpoint{pool: pool, name: name, tableNames: options.Tables},
 		retries:    databaseRetries{readModel: name},
-		expiry:     expiryDetector{store: s, filter: options.Filter, partitions: map[int64]*partitionExpiry{}},
+	}
+	if options.OnDeletion == nil {
+		p.feed.needsErased = options.Filter.selects
 	}
 	running, cancel := withEndOf(ctx, s.lifetime)
 	defer cancel()
@@ -126,13 +128,15 @@ type projection struct {
 
 	options    ProjectOptions
 	handler    ProjectHandler
+	definition definition // without its tables
 	feed       *feed
 	checkpoint checkpoint
-	expiry     expiryDetector
+	search     *missedSearch // of the current takeover, or nil
 	retries    databaseRetries
 
-	hasLoggedStart bool // since the last page
-	hasAdvanced    bool // whether this instance has seen the checkpoint after the first event
+	hasCheckedTables bool
+	hasLoggedStart   bool // since the last page
+	hasAdvanced      bool // whether this instance has seen the checkpoint after the first event
 }
 
 // run returns the error that ends the projection.
@@ -194,15 +198,20 @@ func (p *projection) standBy(ctx context.Context, reason supersession) error {
 // catchUp applies the pages after the stored token, until the feed is idle. The next call reads the token again,
 // because a failed commit may have succeeded, and the database may have been restored.
 func (p *projection) catchUp(ctx context.Context) error {
-	token, err := p.load(ctx)
+	stored, err := p.checkpoint.readPrimary(ctx)
 	if err != nil {
 		return err
 	}
-	switch stored, own := filterVersionOf(token), p.options.Filter.Version; {
-	case stored > own:
-		return supersession{stored: stored, own: own}
-	case stored < own:
-		return p.takeOver(ctx)
+	token := stored.token
+	switch version, own := filterVersionOf(token), p.definition.Version; {
+	case !stored.exists:
+		return p.create(ctx)
+	case version > own:
+		return supersession{stored: version, own: own}
+	case !p.hasCheckedTables:
+		return p.checkTables(ctx)
+	case version < own:
+		return p.takeOver(ctx, stored)
 	}
 	for {
 		page, err := p.poll(ctx, token, p.feed.pageAfter)
@@ -224,37 +233,6 @@ func (p *projection) catchUp(ctx context.Context) error {
 	}
 }
 
-func (p *projection) load(ctx context.Context) (string, error) {
-	return p.checkpoint.load(ctx, !p.options.RequireTable)
-}
-
-// takeOver stores this instance's higher filter version. It polls under the lock, because a busy instance could win
-// every race. Only the server can issue the token, because the filter may have changed with the version.
-func (p *projection) takeOver(ctx context.Context) error {
-	err := p.commit(ctx, func(t *checkpointTx) (string, *Page, error) {
-		stored, err := t.lock()
-		if err != nil {
-			return "", nil, err
-		}
-		if !stored.exists || filterVersionOf(stored.token) >= p.options.Filter.Version {
-			return "", nil, errCheckpointMoved
-		}
-		polling, cancel := context.WithTimeout(ctx, lockedPollTimeout)
-		defer cancel()
-		t.lease.expectNoReply()
-		page, err := p.poll(polling, stored.token, p.feed.availablePageAfter)
-		if isRetryTimeout(err) {
-			err = transientError{err}
-		}
-		return stored.token, page, err
-	})
-	if err == nil {
-		slog.InfoContext(ctx, "sierradb: the read model has stored a higher filter version",
-			"read_model", p.checkpoint.name, "version", p.options.Filter.Version)
-	}
-	return err
-}
-
 func (p *projection) poll(
 	ctx context.Context, token string, pageAfter func(context.Context, string) (*Page, error),
 ) (*Page, error) {
@@ -273,10 +251,7 @@ func (p *projection) poll(
 	case errors.Is(err, ErrDiverged):
 		return nil, errCheckpointDiverged
 	case hasCode(err, "INVALIDARG") && mentions(err, "another filter"):
-		return nil, invalidArgument("the checkpoint belongs to another filter; %s, "+
-			"or raise the filter's Version to apply the filter only to later events", rebuildAdvice)
-	case err == nil && page.Expired && !p.options.AllowExpired:
-		return page, p.expiry.check(ctx, token, page)
+		return nil, errAnotherFilter
 	default:
 		return page, err
 	}
@@ -300,83 +275,16 @@ func (p *projection) logStart(ctx context.Context) {
 // unlessOutdated returns the failure of a poll only if the poll's token is still stored. Another instance may have
 // applied the events before they expired.
 func (p *projection) unlessOutdated(ctx context.Context, token string, failure error) error {
-	stored, err := p.load(ctx)
-	if err != nil {
+	stored, err := p.checkpoint.readPrimary(ctx)
+	switch {
+	case err != nil:
 		return err
-	}
-	if stored != token {
+	case !stored.exists || stored.token != token:
 		return errCheckpointMoved
-	}
-	return failure
-}
-
-// commit applies a page in one transaction. The function choose returns the page, and the token that precedes it.
-func (p *projection) commit(ctx context.Context, choose func(*checkpointTx) (string, *Page, error)) error {
-	var current *Event
-	apply := func(t *checkpointTx) error {
-		token, page, err := choose(t)
-		if err != nil {
-			return err
-		}
-		if len(page.Events) == 0 {
-			return t.move(token, page.Token)
-		}
-		return t.moveWith(ctx, token, page.Token, func(tx *sql.Tx) error {
-			for i, event := range page.Events {
-				if handler := p.handlerOf(event); handler != nil {
-					current = &page.Events[i]
-					if err := p.call(handler, tx, event); err != nil {
-						return err
-					}
-				}
-			}
-			return nil
-		})
-	}
-	err := p.checkpoint.pool.use(ctx, func(l *lease) error { return p.checkpoint.transact(l, apply) })
-	if err == nil {
-		p.noteProgress()
-	}
-	if err == nil || current == nil {
-		return err
-	}
-	failure := &ProjectionError{Event: *current, cause: err}
-	if isTransient(err) {
-		return transientError{failure}
-	}
-	return failure
-}
-
-// handlerOf returns nil for an event that the read model skips.
-func (p *projection) handlerOf(event Event) ProjectHandler {
-	switch filter := p.options.Filter; {
-	case isDeletion(event, filter):
-		return p.options.OnDeletion
-	case isApplicationEvent(event) && filter.selectsName(event.Name):
-		return p.handler
+	case failure == errAnotherFilter && stored.definition() == nil:
+		return invalidArgument("the checkpoint records no tables and names: raise the filter's Version to %d",
+			p.definition.Version+1)
 	default:
-		return nil
-	}
-}
-
-// call fails after a stop, so that the page is rolled back.
-func (p *projection) call(handler ProjectHandler, tx *sql.Tx, event Event) (err error) {
-	if err := cmp.Or(p.handling.Err(), p.feed.store.lifetime.Err()); err != nil {
-		return err
-	}
-	ctx, endSpan := p.feed.store.startHandler(p.handling, p.checkpoint.name, event)
-	defer func() { endSpan(err) }()
-	defer recoverInto(&err)
-	return handler(ctx, tx, event)
-}
-
-// recoverInto turns a panic into an error. It must be deferred.
-func recoverInto(err *error) {
-	if value := recover(); value != nil {
-		cause, isError := value.(error)
-		if !isError {
-			cause = fmt.Errorf("%v", value)
-		}
-		*err = fmt.Errorf("panic: %w\n%s", cause, debug.Stack())
+		return failure
 	}
 }

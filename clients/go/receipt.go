@@ -1,7 +1,6 @@
 package sierradb
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -33,29 +32,16 @@ func isReceipt(event Event) bool {
 		slices.Equal(slices.Sorted(maps.Keys(fields)), []string{"fingerprint", "result", "versions"})
 }
 
-// A fingerprint is a hexadecimal SHA-256 hash. The empty fingerprint is stored as null.
+// A fingerprint is a hexadecimal SHA-256 hash. It is empty if the receipt has null.
 type fingerprint string
 
 func fingerprintOf(content []byte) fingerprint {
-	if content == nil {
-		return ""
-	}
 	hash := sha256.Sum256(content)
 	return fingerprint(hex.EncodeToString(hash[:]))
 }
 
-// matches makes no difference between nil and empty content.
-func (f fingerprint) matches(content []byte) bool {
-	empty := fingerprintOf([]byte{})
-	return cmp.Or(f, empty) == cmp.Or(fingerprintOf(content), empty)
-}
-
-func (f fingerprint) MarshalJSON() ([]byte, error) {
-	if f == "" {
-		return []byte("null"), nil
-	}
-	return json.Marshal(string(f))
-}
+// matches accepts any request if the receipt was stored without a fingerprint.
+func (f fingerprint) matches(content []byte) bool { return f == "" || f == fingerprintOf(content) }
 
 // readReceipt returns the outcome of an earlier request, or the zero outcome if the key is new or its receipt has expired.
 func readReceipt[T any](tx *Tx, options ExecuteOptions) (Outcome[T], error) {

@@ -1,6 +1,9 @@
 package sierradb
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 const recordFieldCount = 9
 
@@ -10,6 +13,9 @@ var recordFields = command{
 	"event_id", "stream_id", "event_name", "stream_version", "partition_id", "partition_sequence",
 	"payload", "metadata", "timestamp",
 }
+
+// recordFieldsWithFormerName adds the field that decoder.formerName expects.
+var recordFieldsWithFormerName = slices.Concat(command{"FIELDS", recordFieldCount + 1}, recordFields[2:], command{"erased"})
 
 // A decoder converts replies of RESP2 and RESP3. It returns zero values for a malformed reply, and keeps the first error.
 type decoder struct{ err error }
@@ -92,7 +98,10 @@ func (d *decoder) records(reply any) []record {
 	rows := d.array(reply)
 	records := make([]record, len(rows))
 	for i, row := range rows {
-		fields := d.tuple(row, recordFieldCount)
+		fields := d.array(row)
+		if len(fields) < recordFieldCount {
+			fields = d.tuple(row, recordFieldCount)
+		}
 		records[i] = record{
 			id:        d.text(fields[0]),
 			stream:    d.text(fields[1]),
@@ -106,4 +115,9 @@ func (d *decoder) records(reply any) []record {
 		}
 	}
 	return records
+}
+
+// formerName returns the name that an erased event had.
+func (d *decoder) formerName(row any) string {
+	return d.text(d.tuple(row, recordFieldCount+1)[recordFieldCount])
 }

@@ -64,6 +64,9 @@ func marshalsItself(value reflect.Value) bool {
 	if value.CanAddr() {
 		value = value.Addr()
 	}
-	return value.Type().Implements(reflect.TypeFor[json.Marshaler]()) ||
-		value.Type().Implements(reflect.TypeFor[encoding.TextMarshaler]())
+	return isMarshaler(value.Type())
+}
+
+func isMarshaler(t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[json.Marshaler]()) || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }

@@ -39,6 +39,10 @@ func (f fixture) fill(count int) {
 	must(f.Append(f.ctx, f.stream, Any, slices.Repeat([]NewEvent{added}, count)...))
 }
 
+func (f fixture) request() ExecuteOptions {
+	return ExecuteOptions{Key: f.key, Fingerprint: []byte("body")}
+}
+
 func (f fixture) call(words ...any) { must(f.query(f.ctx, words)) }
 
 func TestServerAppend(t *testing.T) {
@@ -99,6 +103,26 @@ func TestServerTrimsConcernOnlyTheSelection(t *testing.T) {
 	errorIs(t, last(3), nil)
 }
 
+func TestServerReadsFailForTrimmedEventsOfTheirRange(t *testing.T) {
+	f := newFixture(t)
+	failure := func(_ any, err error) error { return err }
+	f.fill(5)
+	f.call("ETRIM", f.stream, "KEEP", 2)
+	errorIs(t, failure(f.Read(f.ctx, f.stream)), ErrTrimmed)
+	errorIs(t, failure(f.ReadMany(f.ctx, f.other, f.stream)), ErrTrimmed)
+	errorIs(t, failure(f.ReadAfter(f.ctx, f.stream, 1)), ErrTrimmed)
+	errorIs(t, failure(f.ReadLast(f.ctx, f.stream, 3)), ErrTrimmed)
+	equal(t, versionsOf(must(f.ReadRemaining(f.ctx, f.stream))), []int64{3, 4})
+	equal(t, versionsOf(must(f.ReadAfter(f.ctx, f.stream, 2))), []int64{3, 4})
+	equal(t, versionsOf(must(f.ReadLast(f.ctx, f.stream, 2))), []int64{3, 4})
+	equal(t, must(f.ReadAfter(f.ctx, f.stream, 9)), nil)
+
+	f.call("ETRIM", f.stream, "ALL")
+	equal(t, must(f.Read(f.ctx, f.stream)), nil)
+	equal(t, must(f.ReadAfter(f.ctx, f.stream, 4)), nil)
+	errorIs(t, failure(f.ReadAfter(f.ctx, f.stream, 3)), ErrTrimmed)
+}
+
 func TestServerConflictsReadOnlyNewEvents(t *testing.T) {
 	f := newFixture(t)
 	f.fill(2)
@@ -135,7 +159,7 @@ func TestServerRacingRequestsAreStoredOnce(t *testing.T) {
 	var requests sync.WaitGroup
 	for range 8 {
 		requests.Go(func() {
-			outcome := must(Execute(f.ctx, f.Store, ExecuteOptions{Key: f.key}, func(tx *Tx) (string, error) {
+			outcome := must(Execute(f.ctx, f.Store, f.request(), func(tx *Tx) (string, error) {
 				if len(must(tx.Read(f.stream))) > 1 {
 					return "", errors.New("declined")
 				}
@@ -153,7 +177,7 @@ func TestServerRacingRequestsAreStoredOnce(t *testing.T) {
 	requests.Wait()
 	equal(t, firsts.Load(), 1)
 	equal(t, string(must(f.Read(f.ctx, f.key))[0].Payload),
-		fmt.Sprintf(`{"fingerprint":null,"result":"paid","versions":{%q:1,%q:2}}`, f.stream, f.other))
+		fmt.Sprintf(`{"fingerprint":%q,"result":"paid","versions":{%q:1,%q:2}}`, fingerprintOf([]byte("body")), f.stream, f.other))
 }
 
 func TestServerEraseIncludesTheSnapshots(t *testing.T) {
@@ -186,10 +210,20 @@ func TestServerReceipts(t *testing.T) {
 	equal(t, len(must(f.Read(f.ctx, f.stream))), 2)
 }
 
+func TestServerKeyNeedsAFingerprintButAReceiptMayLackOne(t *testing.T) {
+	f := newFixture(t)
+	_, err := Execute(f.ctx, f.Store, ExecuteOptions{Key: f.key}, countAndAppend(f.stream))
+	contains(t, errorAs[*Error](t, err).Message, "needs a Fingerprint")
+
+	f.call("EAPPEND", f.key, receiptEventName, `{"fingerprint":null,"result":7,"versions":{}}`)
+	equal(t, must(Execute(f.ctx, f.Store, f.request(), countAndAppend(f.stream))).Result, 7)
+	equal(t, must(f.Read(f.ctx, f.stream)), nil)
+}
+
 func TestServerRepeatsAResultWithoutEvents(t *testing.T) {
 	f := newFixture(t)
 	execute := func(result any) Outcome[any] {
-		return must(Execute(f.ctx, f.Store, ExecuteOptions{Key: f.key}, func(*Tx) (any, error) { return result, nil }))
+		return must(Execute(f.ctx, f.Store, f.request(), func(*Tx) (any, error) { return result, nil }))
 	}
 	first, second := execute(int64(1<<53+1)), execute("other")
 	equal(t, fmt.Sprint(first.Result), "9007199254740993")
@@ -284,7 +318,7 @@ func TestServerOutcomeHasThePositionOfItsLastEvent(t *testing.T) {
 		return Position{last.Partition, last.Sequence}
 	}
 	positionOf := func(key string, step func(*Tx)) Position {
-		return must(Execute(f.ctx, f.Store, ExecuteOptions{Key: key}, func(tx *Tx) ([]Event, error) {
+		return must(Execute(f.ctx, f.Store, ExecuteOptions{Key: key, Fingerprint: []byte(key)}, func(tx *Tx) ([]Event, error) {
 			step(tx)
 			return tx.Read(f.stream)
 		})).Position

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
-	"runtime"
 	"strings"
 	"time"
 )
 
 const (
 	snapshotEventName = "Snapshot"
+	foldLanguage      = "go"
 	// maxSnapshotsExamined limits the search among the snapshots of other folds.
 	maxSnapshotsExamined = 16
 	// maxSnapshotBytes is the server's default limit for a payload, beyond which the server disconnects.
@@ -29,6 +29,7 @@ const (
 type snapshotLabel struct {
 	Fold        string `json:"fold"`
 	FoldVersion int    `json:"fold_version"`
+	FoldInitial string `json:"fold_initial"`
 	LastVersion int64  `json:"last_version"`
 	LastEventID string `json:"last_event_id"`
 }
@@ -39,13 +40,9 @@ type snapshot[S any] struct {
 	state   S
 }
 
-// isFoldSnapshot reports whether a fold of any language has stored an event.
-func isFoldSnapshot(event Event) bool {
-	if event.Name != snapshotEventName || !strings.HasSuffix(event.Stream, snapshotSuffix) {
-		return false
-	}
-	var fields map[string]json.RawMessage
-	return event.DecodeMetadata(&fields) == nil && fields["fold"] != nil
+// isSnapshot reports whether an event is a snapshot of any client.
+func isSnapshot(event Event) bool {
+	return event.Name == snapshotEventName && strings.HasSuffix(event.Stream, snapshotSuffix)
 }
 
 // A snapshotCache gives one fold access to the snapshots of its stream.
@@ -58,33 +55,21 @@ type snapshotCache[S any] struct {
 	newest int64         // the version of the newest event that find has seen in the stream of snapshots
 }
 
-func openSnapshots[S any](
-	store *Store, head *history, initial S, evolve func(S, Event) (S, error), version int,
-) (*snapshotCache[S], error) {
+func openSnapshots[S any](store *Store, head *history, initial S, settings Snapshots) (*snapshotCache[S], error) {
 	// If JSON loses a part of the initial state, the hash cannot tell two folds apart.
-	encoded, err := encodeState(initial)
+	encoded, _, err := roundTripState(initial)
 	if err != nil {
 		return nil, fmt.Errorf("the initial state: %w", err)
 	}
-	hash := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s", functionName(evolve), reflect.TypeFor[S](), encoded))
 	label := snapshotLabel{
-		Fold:        fmt.Sprintf("go-%x", hash[:8]),
-		FoldVersion: version,
+		Fold:        foldLanguage + "/" + settings.Name,
+		FoldVersion: settings.Version,
+		FoldInitial: fmt.Sprintf("%x", sha256.Sum256(encoded)),
 		LastVersion: head.version,
 		LastEventID: head.records[0].id,
 	}
 	stream := head.stream + snapshotSuffix
 	return &snapshotCache[S]{store: store, head: head, label: label, stream: stream, key: head.key, newest: Empty}, nil
-}
-
-// functionName adds the line of a function literal, because the next build can give its number to another literal.
-func functionName(function any) string {
-	code := runtime.FuncForPC(reflect.ValueOf(function).Pointer())
-	if !strings.Contains(code.Name(), ".func") {
-		return code.Name()
-	}
-	_, line := code.FileLine(code.Entry())
-	return fmt.Sprint(code.Name(), ":", line)
 }
 
 // withSnapshotTimeout leaves the caller enough time to finish without the snapshot.
@@ -133,7 +118,8 @@ func (c *snapshotCache[S]) parse(r record) *snapshot[S] {
 	if r.name != snapshotEventName || json.Unmarshal([]byte(r.metadata), &label) != nil {
 		return nil
 	}
-	isOwn := label.Fold == c.label.Fold && label.FoldVersion == c.label.FoldVersion
+	isOwn := label.Fold == c.label.Fold && label.FoldVersion == c.label.FoldVersion &&
+		label.FoldInitial == c.label.FoldInitial
 	if !isOwn || label.LastVersion < c.head.life.begins || label.LastVersion > c.head.version {
 		return nil
 	}
@@ -161,11 +147,7 @@ func (c *snapshotCache[S]) loadKey(ctx context.Context) error {
 }
 
 // save stores the state that covers the head, and erases the snapshot again if the head has been erased meanwhile.
-func (c *snapshotCache[S]) save(ctx context.Context, state S) error {
-	payload, err := encodeState(state)
-	if err != nil {
-		return err
-	}
+func (c *snapshotCache[S]) save(ctx context.Context, payload []byte) error {
 	if len(payload) > maxSnapshotBytes {
 		return fmt.Errorf("the state has %d bytes of JSON, and the limit is %d", len(payload), maxSnapshotBytes)
 	}

@@ -33,6 +33,7 @@ const (
 	connectionStateClass = "08"
 	unsupportedState     = "0A000"
 	readOnlyState        = "25006"
+	invalidCursorState   = "34000"
 	undefinedSchemaState = "3F000"
 	serializationState   = "40001"
 	undefinedTableState  = "42P01"

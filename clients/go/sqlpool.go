@@ -26,6 +26,9 @@ type sqlPool struct {
 	reserve  chan *sql.Conn // holds the reserved connection while no call uses it
 	isSQLite atomic.Bool    // known once a call has looked for its table
 
+	isInMemory   atomic.Bool // whether another connection could lead to another database
+	isExchanging atomic.Bool // whether exchangeWhenFree is waiting
+
 	users      int
 	reservers  int
 	hasReserve bool
@@ -136,6 +139,19 @@ type borrowed struct {
 
 // borrow returns the reserved connection or any other, whichever is free first.
 func (p *sqlPool) borrow(ctx context.Context) (borrowed, error) {
+	for {
+		b, err := p.take(ctx)
+		if err != nil || !b.isReserve {
+			return b, err
+		}
+		if b.conn, err = p.renewReserve(ctx, b.conn); err == nil {
+			return b, nil
+		}
+		p.put(b, true)
+	}
+}
+
+func (p *sqlPool) take(ctx context.Context) (borrowed, error) {
 	if err := errors.Join(ctx.Err(), p.checkOpen()); err != nil {
 		return borrowed{}, err
 	}
@@ -145,42 +161,52 @@ func (p *sqlPool) borrow(ctx context.Context) (borrowed, error) {
 	default:
 	}
 
-	type result struct {
-		conn *sql.Conn
-		err  error
+	request := p.requestConnection(ctx)
+	select {
+	case r := <-request.results:
+		return borrowed{conn: r.conn}, r.err
+	case conn := <-p.reserve:
+		request.abandon()
+		return borrowed{conn: conn, isReserve: true}, nil
+	case <-time.After(limits.Reply):
+		request.abandon()
+		return borrowed{}, errNoConnection
+	case <-ctx.Done():
+		request.abandon()
+		return borrowed{}, ctx.Err()
 	}
-	results, abandoned := make(chan result), make(chan struct{})
-	attempt, cancel := context.WithTimeout(context.WithoutCancel(ctx), limits.Reply)
+}
+
+// A connectionRequest waits for a connection of the application's pool. Its owner must receive the result or abandon it.
+type connectionRequest struct {
+	results <-chan connectionResult
+	abandon func()
+}
+
+type connectionResult struct {
+	conn *sql.Conn
+	err  error
+}
+
+func (p *sqlPool) requestConnection(ctx context.Context) connectionRequest {
+	results, abandoned := make(chan connectionResult), make(chan struct{})
+	attempt, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	grace := limits.Grace
 	go func() { // lib/pq ignores the context during its handshake
 		defer cancel()
 		conn, err := p.db.Conn(attempt)
 		select {
-		case results <- result{conn, err}:
+		case results <- connectionResult{conn, err}:
 		case <-abandoned:
 			if err == nil {
 				_ = conn.Close()
 			}
 		}
 	}()
-	abandon := func() {
+	return connectionRequest{results: results, abandon: func() {
 		close(abandoned)
 		time.AfterFunc(grace, cancel) // an earlier end would waste a connection that is being opened
-	}
-
-	select {
-	case r := <-results:
-		return borrowed{conn: r.conn}, r.err
-	case conn := <-p.reserve:
-		abandon()
-		return borrowed{conn: conn, isReserve: true}, nil
-	case <-attempt.Done():
-		abandon()
-		return borrowed{}, errNoConnection
-	case <-ctx.Done():
-		abandon()
-		return borrowed{}, ctx.Err()
-	}
+	}}
 }
 
 func (p *sqlPool) put(b borrowed, isLost bool) {

@@ -14,24 +14,24 @@ import (
 
 var errSharedMemory = errors.New("two pointers, maps or slices share their contents, which JSON would copy")
 
-// encodeState returns the JSON of a fold's state, unless the decoded state could behave differently.
-func encodeState[S any](state S) (encoded []byte, err error) {
+// roundTripState returns the JSON of a fold's state and the state that this JSON yields, unless the two states could
+// behave differently.
+func roundTripState[S any](state S) (encoded []byte, decoded S, err error) {
 	defer recoverInto(&err)
 	if encoded, err = json.Marshal(&state); err != nil {
-		return nil, err
+		return nil, decoded, err
 	}
-	decoded, err := decodeState[S](string(encoded))
-	if err != nil {
-		return nil, err
+	if decoded, err = decodeState[S](string(encoded)); err != nil {
+		return nil, decoded, err
 	}
 	c := comparison{visited: map[uintptr]bool{}}
 	if err = c.compare(reflect.ValueOf(&state).Elem(), reflect.ValueOf(&decoded).Elem()); err == nil {
 		err = c.checkOverlaps()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s does not read back equal from JSON: %w", reflect.TypeFor[S](), err)
+		return nil, decoded, fmt.Errorf("%s does not read back equal from JSON: %w", reflect.TypeFor[S](), err)
 	}
-	return encoded, nil
+	return encoded, decoded, nil
 }
 
 // decodeState rejects unknown fields, which show that the state's type has changed.

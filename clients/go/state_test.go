@@ -4,13 +4,14 @@ import (
 	"math"
 	"math/big"
 	"net/netip"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 )
 
 func stateError[S any](state S) error {
-	_, err := encodeState(state)
+	_, _, err := roundTripState(state)
 	return err
 }
 
@@ -84,5 +85,21 @@ func TestUnreadableStates(t *testing.T) {
 		if _, err := decodeState[struct{ New int }](encoded); err == nil {
 			t.Errorf("decoded %q", encoded)
 		}
+	}
+}
+
+func TestStateTypesWithUnexportedFieldsAreRejected(t *testing.T) {
+	type private struct{ balance int }
+	type base struct{ Balance int }
+	type tree struct {
+		base
+		Children []*tree
+		Seen     map[string]time.Time
+		Total    big.Int
+		Cache    private `json:"-"`
+	}
+	errorIs(t, checkStateType(reflect.TypeFor[tree]()), nil)
+	for _, state := range []any{private{}, &private{}, map[string][]private{}, struct{ private }{}} {
+		contains(t, errorAs[*Error](t, checkStateType(reflect.TypeOf(state))).Message, "unexported field balance")
 	}
 }

@@ -126,12 +126,22 @@ func (s *Store) appendToDeleted(ctx context.Context, stream string, writes []wri
 	return s.commit(ctx, nil, writes)
 }
 
-// Read returns the remaining events of a stream, oldest first. No read misses an event that was stored before the call.
+// Read returns the events of a stream, oldest first. No read misses an event that was stored before the call. Read
+// returns [ErrTrimmed] if the stream lacks its oldest events.
 func (s *Store) Read(ctx context.Context, stream string) ([]Event, error) {
 	return s.read(ctx, selection{stream: stream})
 }
 
-// ReadAfter returns the remaining events that follow a version.
+// ReadRemaining is like [Store.Read], but accepts a trimmed stream.
+func (s *Store) ReadRemaining(ctx context.Context, stream string) ([]Event, error) {
+	h := newHistory(selection{stream: stream})
+	if err := s.update(ctx, h); err != nil {
+		return nil, err
+	}
+	return toEvents(h.records), nil
+}
+
+// ReadAfter returns the events that follow a version. It returns [ErrTrimmed] only if one of these events is missing.
 func (s *Store) ReadAfter(ctx context.Context, stream string, version int64) ([]Event, error) {
 	wanted, err := selectAfter(stream, version)
 	if err != nil {
@@ -140,7 +150,8 @@ func (s *Store) ReadAfter(ctx context.Context, stream string, version int64) ([]
 	return s.read(ctx, wanted)
 }
 
-// ReadLast returns at most count events from the end of a stream, oldest first.
+// ReadLast returns at most count events from the end of a stream, oldest first. It returns [ErrTrimmed] only if one of
+// these events is missing.
 func (s *Store) ReadLast(ctx context.Context, stream string, count int) ([]Event, error) {
 	wanted, err := selectLast(stream, count)
 	if err != nil {
@@ -149,8 +160,8 @@ func (s *Store) ReadLast(ctx context.Context, stream string, count int) ([]Event
 	return s.read(ctx, wanted)
 }
 
-// ReadMany reads several streams in one round trip, and returns their events in the order of the arguments. For a view
-// of one instant, use [Tx.ReadMany].
+// ReadMany is like [Store.Read] for several streams in one round trip. The results are in the order of the arguments.
+// For a view of one instant, use [Tx.ReadMany].
 func (s *Store) ReadMany(ctx context.Context, streams ...string) ([][]Event, error) {
 	histories := make([]*history, len(streams))
 	for i, stream := range streams {
@@ -161,6 +172,9 @@ func (s *Store) ReadMany(ctx context.Context, streams ...string) ([][]Event, err
 	}
 	events := make([][]Event, len(streams))
 	for i, h := range histories {
+		if err := h.checkNoneOmitted(); err != nil {
+			return nil, err
+		}
 		events[i] = toEvents(h.records)
 	}
 	return events, nil
@@ -169,6 +183,9 @@ func (s *Store) ReadMany(ctx context.Context, streams ...string) ([][]Event, err
 func (s *Store) read(ctx context.Context, wanted selection) ([]Event, error) {
 	h := newHistory(wanted)
 	if err := s.update(ctx, h); err != nil {
+		return nil, err
+	}
+	if err := h.checkNoneOmitted(); err != nil {
 		return nil, err
 	}
 	return toEvents(h.records), nil

@@ -10,6 +10,7 @@ const (
 	tombstoneStream = "$erased"
 	deadlinePrefix  = "$deadline-"
 	snapshotSuffix  = "~"
+	receiptPrefix   = "request:"
 
 	streamErased  = "StreamErased"
 	streamTrimmed = "StreamTrimmed"
@@ -56,6 +57,7 @@ type tombstone struct {
 	LastVersion   int64    `json:"last_version"`
 	FirstSequence int64    `json:"first_sequence"`
 	LastSequence  int64    `json:"last_sequence"`
+	LatestMillis  int64    `json:"latest_time"` // or 0
 }
 
 // tombstoneKey returns the partition key of a partition's tombstones. The partition follows the UUID's variant bits.

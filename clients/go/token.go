@@ -22,6 +22,8 @@ func positionOf(token string) string {
 	return position
 }
 
+func hasPosition(token string) bool { return positionOf(token) != "" }
+
 // filterVersionOf returns 0 for a token without a valid version. The server rejects an invalid version.
 func filterVersionOf(token string) int {
 	_, suffix, _ := strings.Cut(token, ".")
@@ -46,9 +48,19 @@ func (p feedPositions) next(partition int64) int64 {
 	return p[partition]
 }
 
+// reaches reports whether the positions are at least those of another token.
+func (p feedPositions) reaches(other feedPositions) bool {
+	for partition, next := range other {
+		if p.next(int64(partition)) < next {
+			return false
+		}
+	}
+	return true
+}
+
 // parseToken decodes a token of the feed, whose format docs/reference/feed.md describes.
 func parseToken(token string) (feedPositions, error) {
-	if positionOf(token) == "" {
+	if !hasPosition(token) {
 		return nil, nil
 	}
 	rest, ok := tokenBody(token)

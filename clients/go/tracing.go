@@ -3,28 +3,24 @@ package sierradb
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
-	"slices"
 	"strings"
 )
 
-// The metadata keys, which the clients of all languages share.
-const (
-	traceparentKey = "traceparent"
-	correlationKey = "correlation_id"
-	causationKey   = "causation_id"
-)
+// maxLinks is the default limit of OpenTelemetry for the links of a span.
+const maxLinks = 128
 
 // A Tracer connects a store to a tracing library. The module sierraotel has a Tracer for OpenTelemetry. The methods must
 // be safe for concurrent use.
 type Tracer interface {
-	// Traceparent returns the W3C traceparent of the context's span, or "" if the context has no valid span.
-	Traceparent(ctx context.Context) string
+	// TraceContext returns the W3C context of the context's span. Both values are "" if the context has no valid span.
+	TraceContext(ctx context.Context) (traceparent, tracestate string)
 
-	// StartHandler starts a consumer span in a new trace, with a link to a traceparent that may be empty or invalid. The
-	// store calls end once, with the handler's failure or nil.
-	StartHandler(ctx context.Context, name, link string) (handling context.Context, end func(failure error))
+	// StartSpan starts a consumer span in a new trace. An attribute is a string or an int. A link has the entries
+	// traceparent and tracestate, which may be invalid. The store calls end once, with the failure or nil.
+	StartSpan(
+		ctx context.Context, name string, attributes map[string]any, links []map[string]string,
+	) (handling context.Context, end func(failure error))
 }
 
 // A cause is the event that a handler is handling. It is a value of the handler's context.
@@ -32,19 +28,58 @@ type cause struct{ eventID, correlationID string }
 
 type causeKey struct{}
 
-// startHandler returns the context for one call of a handler, and the function that ends the call's span.
-func (s *Store) startHandler(ctx context.Context, consumer string, event Event) (context.Context, func(error)) {
+// withCause returns the context for one call of a handler.
+func (s *Store) withCause(ctx context.Context, event Event) context.Context {
+	if s.tracer == nil {
+		return ctx
+	}
+	correlationID := cmp.Or(entriesOf(event.Metadata).text(correlationKey), event.ID)
+	return context.WithValue(ctx, causeKey{}, cause{event.ID, correlationID})
+}
+
+// startEventSpan returns the context for one call of a worker's handler, and the function that ends the call's span.
+func (s *Store) startEventSpan(ctx context.Context, group string, event Event) (context.Context, func(error)) {
+	return s.startSpan(s.withCause(ctx, event), group, []Event{event}, "messaging.message.id", event.ID)
+}
+
+// startPageSpan is like startEventSpan for the events of one page of a read model.
+func (s *Store) startPageSpan(ctx context.Context, readModel string, events []Event) (context.Context, func(error)) {
+	return s.startSpan(ctx, readModel, events, "messaging.batch.message_count", len(events))
+}
+
+func (s *Store) startSpan(
+	ctx context.Context, consumer string, events []Event, attribute string, value any,
+) (context.Context, func(error)) {
 	if s.tracer == nil {
 		return ctx, func(error) {}
 	}
-	var fields map[string]json.RawMessage
-	_ = event.DecodeMetadata(&fields) // other metadata has no trace
-	text := func(key string) (value string) {
-		_ = json.Unmarshal(fields[key], &value) // another value counts as absent
-		return value
+	attributes := map[string]any{
+		"messaging.system":              "sierradb",
+		"messaging.operation.name":      "process",
+		"messaging.operation.type":      "process",
+		"messaging.consumer.group.name": consumer,
+		attribute:                       value,
 	}
-	ctx = context.WithValue(ctx, causeKey{}, cause{event.ID, cmp.Or(text(correlationKey), event.ID)})
-	return s.tracer.StartHandler(ctx, "process "+consumer, text(traceparentKey))
+	return s.tracer.StartSpan(ctx, "process "+consumer, attributes, linksTo(events))
+}
+
+// linksTo returns one link for each of the first spans that have appended the events.
+func linksTo(events []Event) []map[string]string {
+	var links []map[string]string
+	linked := map[string]bool{}
+	for _, event := range events {
+		entries := entriesOf(event.Metadata)
+		traceparent := entries.text(traceparentKey)
+		if traceparent == "" || linked[traceparent] {
+			continue
+		}
+		linked[traceparent] = true
+		links = append(links, map[string]string{traceparentKey: traceparent, tracestateKey: entries.text(tracestateKey)})
+		if len(links) == maxLinks {
+			break
+		}
+	}
+	return links
 }
 
 // A traceMetadata holds the entries that one call adds to its events. It is empty without tracing.
@@ -55,9 +90,12 @@ func (s *Store) captureTrace(ctx context.Context) traceMetadata {
 		return nil
 	}
 	entries := traceMetadata{}
-	traceparent := s.tracer.Traceparent(ctx)
+	traceparent, tracestate := s.tracer.TraceContext(ctx)
 	if parts := strings.Split(traceparent, "-"); len(parts) > 1 {
 		entries[traceparentKey], entries[correlationKey] = traceparent, parts[1]
+		if tracestate != "" {
+			entries[tracestateKey] = tracestate
+		}
 	}
 	if handled, ok := ctx.Value(causeKey{}).(cause); ok {
 		entries[correlationKey], entries[causationKey] = handled.correlationID, handled.eventID
@@ -75,24 +113,16 @@ func (t traceMetadata) newWrite(stream string, event NewEvent) (write, error) {
 	return w, err
 }
 
-// mergeInto adds the missing entries to the compact JSON of an object, and keeps the text of the object's own entries.
+// mergeInto adds the entries that the JSON of an object lacks. It leaves other metadata unchanged.
 func (t traceMetadata) mergeInto(metadata string) string {
-	if metadata == "" || metadata == "null" { // such as a nil map
-		metadata = "{}"
-	}
-	var own map[string]json.RawMessage
-	if json.Unmarshal([]byte(metadata), &own) != nil {
+	own, isObject := parseEntries(metadata)
+	if !isObject {
 		return metadata
 	}
-	var members []string
-	if len(own) > 0 {
-		members = append(members, metadata[1:len(metadata)-1])
+	missing := maps.Clone(t)
+	maps.DeleteFunc(missing, func(key, _ string) bool { return own[key] != nil })
+	if own[traceparentKey] != nil { // a tracestate belongs to its traceparent
+		delete(missing, tracestateKey)
 	}
-	for _, key := range slices.Sorted(maps.Keys(t)) {
-		if own[key] == nil {
-			value, _ := json.Marshal(t[key]) // a string always has a JSON form
-			members = append(members, `"`+key+`":`+string(value))
-		}
-	}
-	return "{" + strings.Join(members, ",") + "}"
+	return addEntries(metadata, missing)
 }

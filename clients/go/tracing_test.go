@@ -13,21 +13,42 @@ import (
 
 // A fakeTracer has a new span at each call, and records the handlers' spans. It is for one goroutine at a time.
 type fakeTracer struct {
-	isSilent bool
-	calls    int
-	spans    []string
+	isSilent   bool
+	calls      int
+	tracestate string
+	attributes map[string]any // of the last span
+	spans      []string
 }
 
-func (f *fakeTracer) Traceparent(context.Context) string {
+func (f *fakeTracer) TraceContext(context.Context) (string, string) {
 	if f.isSilent {
-		return ""
+		return "", ""
 	}
 	f.calls++
-	return fmt.Sprintf("00-trace-span%d-01", f.calls)
+	return fmt.Sprintf("00-trace-span%d-01", f.calls), f.tracestate
 }
 
-func (f *fakeTracer) StartHandler(ctx context.Context, name, link string) (context.Context, func(error)) {
-	return ctx, func(failure error) { f.spans = append(f.spans, fmt.Sprint(name, "|", link, "|", failure)) }
+func (f *fakeTracer) StartSpan(
+	ctx context.Context, name string, attributes map[string]any, links []map[string]string,
+) (context.Context, func(error)) {
+	f.attributes = attributes
+	return ctx, func(failure error) { f.spans = append(f.spans, fmt.Sprint(name, "|", links, "|", failure)) }
+}
+
+func TestTracestateAccompaniesItsTraceparent(t *testing.T) {
+	trace := Options{Tracer: &fakeTracer{tracestate: "vendor=abc"}}.applyTo(scriptedStore()).captureTrace(t.Context())
+	equal(t, trace.mergeInto(""), `{"correlation_id":"trace","traceparent":"00-trace-span1-01","tracestate":"vendor=abc"}`)
+	equal(t, trace.mergeInto(`{"traceparent":"own"}`), `{"traceparent":"own","correlation_id":"trace"}`)
+}
+
+func TestLinksAreDistinctAndLimited(t *testing.T) {
+	events := []Event{{}}
+	for i := range 4 * maxLinks {
+		events = append(events, Event{Metadata: fmt.Appendf(nil, `{"traceparent":"%d","tracestate":"s"}`, i/2)})
+	}
+	links := linksTo(events)
+	equal(t, len(links), maxLinks)
+	equal(t, links[1], map[string]string{traceparentKey: "1", tracestateKey: "s"})
 }
 
 func TestTraceIsMergedOnlyIntoObjects(t *testing.T) {
@@ -58,9 +79,9 @@ func TestServerTraceIsCapturedOncePerCall(t *testing.T) {
 	f.Store = must(Options{Tracer: &fakeTracer{}}.Connect(f.url))
 	defer f.Close()
 	f.fill(3)
-	options := ExecuteOptions{Key: f.key, Metadata: map[string]string{"correlation_id": "own"}}
+	options := ExecuteOptions{Key: f.key, Fingerprint: []byte("body"), Metadata: map[string]string{"correlation_id": "own"}}
 	must(Execute(f.ctx, f.Store, options, func(tx *Tx) (int, error) {
-		if len(must(Fold(tx, f.stream, map[int64]string{}, collect, everyThree))) == 3 {
+		if len(must(Fold(tx, f.stream, noneSeen, collect, everyThree))) == 3 {
 			plain.fill(1)
 		}
 		tx.Append(f.stream, added)
@@ -89,7 +110,7 @@ func TestHandlersContinueTheCorrelation(t *testing.T) {
 		"\xff":                                       "id",
 		"":                                           "id",
 	} {
-		ctx, _ := store.startHandler(t.Context(), "g", Event{ID: "id", Metadata: []byte(metadata)})
+		ctx, _ := store.startEventSpan(t.Context(), "g", Event{ID: "id", Metadata: []byte(metadata)})
 		equal(t, store.captureTrace(ctx), traceMetadata{correlationKey: correlation, causationKey: "id"})
 	}
 }
@@ -111,6 +132,10 @@ func TestWorkerSpansRecordFailures(t *testing.T) {
 		pool.begin(Event{ID: "id", Metadata: []byte(`{"traceparent":"t"}`)})
 		<-pool.finished
 	}
-	equal(t, strings.ReplaceAll(strings.Join(tracer.spans, ", "), "process g|t|", ""),
+	equal(t, strings.ReplaceAll(strings.Join(tracer.spans, ", "), "process g|[map[traceparent:t tracestate:]]|", ""),
 		"<nil>, <nil>, reason, panic: boom, "+errHandlerExited.Error())
+	equal(t, tracer.attributes, map[string]any{
+		"messaging.system": "sierradb", "messaging.operation.name": "process", "messaging.operation.type": "process",
+		"messaging.consumer.group.name": "g", "messaging.message.id": "id",
+	})
 }

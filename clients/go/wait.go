@@ -14,15 +14,10 @@ const (
 	lastCheckGrace = 250 * time.Millisecond
 )
 
-// A WaitTarget is an [Outcome] or a [Position].
+// A WaitTarget is an [Outcome], or the [Position] of an event.
 type WaitTarget interface{ awaitedPositions() []Position }
 
-func (p Position) awaitedPositions() []Position {
-	if p.Sequence == Empty {
-		return nil
-	}
-	return []Position{p}
-}
+func (p Position) awaitedPositions() []Position { return []Position{p} }
 
 func (o Outcome[T]) awaitedPositions() []Position {
 	if o.Sequence == Empty {
@@ -33,22 +28,22 @@ func (o Outcome[T]) awaitedPositions() []Position {
 
 // WaitOptions holds the optional settings of [Store.WaitForWith].
 type WaitOptions struct {
-	// Schema is the schema of the checkpoint table, as in [ProjectOptions].
-	Schema string
+	// Tables locates the checkpoint, as in [ProjectOptions]. By default, the call takes the first checkpoint on the
+	// search path, and uses it only if its recorded tables resolve to the checkpoint's schema.
+	Tables []string
 }
 
-// WaitFor is like [Store.WaitForWith] for a position. A decision that has appended nothing has no position, so WaitFor
-// then returns immediately: pass the whole outcome to WaitForWith to wait for the events that the decision has read.
-func (s *Store) WaitFor(ctx context.Context, name string, db *sql.DB, position Position) error {
-	return s.WaitForWith(ctx, name, db, position, WaitOptions{})
-}
-
-// WaitForWith waits until a read model of [Store.Project] has passed the events of an [Outcome], even if the filter
-// excludes them. If the decision has appended nothing, it waits for the newest events that the decision has read. The
-// read model may run in another process.
+// WaitFor waits until a read model of [Store.Project] has passed the events of an [Outcome], even if the filter excludes
+// them. If the decision has appended nothing, it waits for the newest events that the decision has read, and rejects
+// the outcome's empty [Position]. The read model may run in another process.
 //
-// WaitForWith returns [ErrReadModelTimeout] at the context's deadline, or after five seconds if the context has none.
-// It returns [ErrDiverged] if the store no longer has the events that the read model has passed.
+// WaitFor returns [ErrReadModelTimeout] at the context's deadline, or after five seconds if the context has none. It
+// returns [ErrDiverged] if the store no longer has the events that the read model has passed.
+func (s *Store) WaitFor(ctx context.Context, name string, db *sql.DB, target WaitTarget) error {
+	return s.WaitForWith(ctx, name, db, target, WaitOptions{})
+}
+
+// WaitForWith is like [Store.WaitFor], with options.
 func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target WaitTarget, options WaitOptions) error {
 	if err := s.requireServer("WaitFor"); err != nil {
 		return err
@@ -56,7 +51,7 @@ func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target
 	if name == "" || db == nil || target == nil {
 		return invalidArgument("WaitFor needs a name, a database, and an outcome or its position")
 	}
-	if err := checkSchema(options.Schema); err != nil {
+	if err := checkReadModel(name, options.Tables); err != nil {
 		return err
 	}
 	positions := target.awaitedPositions()
@@ -65,7 +60,7 @@ func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target
 	}
 	for _, position := range positions {
 		if position.Partition < 0 || position.Sequence < 0 {
-			return invalidArgument("WaitFor needs the position of an outcome, got %+v", position)
+			return invalidArgument("the position %+v has no event: pass the outcome to WaitFor, instead of outcome.Position", position)
 		}
 	}
 	if _, hasDeadline := ctx.Deadline(); !hasDeadline {
@@ -73,7 +68,7 @@ func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target
 		ctx, cancel = context.WithTimeout(ctx, defaultWaitTimeout)
 		defer cancel()
 	}
-	polls := joinPoller(ctx, pollerKey{db: db, name: name, schema: options.Schema})
+	polls := joinPoller(ctx, db, name, options.Tables)
 	defer polls.leave()
 	if err := s.awaitPositions(ctx, polls, positions); err != nil {
 		return fmt.Errorf("read model %s: %w", name, err)
@@ -113,7 +108,10 @@ func (s *Store) awaitPositions(ctx context.Context, polls *poller, positions []P
 
 // checkPassed returns a transient error until the checkpoint has passed the positions.
 func checkPassed(r *reading, positions []Position) error {
+	_, isAbsent := errors.AsType[absenceError](r.err)
 	switch {
+	case isAbsent:
+		return transientError{r.err}
 	case r.err != nil:
 		return r.err
 	case !r.stored.exists:

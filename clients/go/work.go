@@ -18,14 +18,18 @@ const (
 )
 
 // Start is the position at which a new consumer group or follower starts. The zero value is the first event.
-type Start struct{ arguments command }
+type Start struct {
+	arguments command
+	isLatest  bool
+	time      time.Time
+}
 
 // FromLatest starts after the events that exist at the first poll.
-func FromLatest() Start { return Start{command{"FROM", "LATEST"}} }
+func FromLatest() Start { return Start{arguments: command{"FROM", "LATEST"}, isLatest: true} }
 
 // FromTime starts at each partition's first event at or after a time.
 func FromTime(t time.Time) Start {
-	return Start{command{"FROM", "TIME", t.UTC().Format(time.RFC3339Nano)}}
+	return Start{arguments: command{"FROM", "TIME", t.UTC().Format(time.RFC3339Nano)}, time: t}
 }
 
 // WorkOptions holds the optional settings of [Store.WorkWith].
@@ -38,6 +42,9 @@ type WorkOptions struct {
 
 	// Start applies only if this worker creates the group.
 	Start Start
+
+	// AllowExpired skips the events that expired before the group reached them, instead of returning ErrExpired.
+	AllowExpired bool
 
 	// MaxDeliveries is the number of failures, from 2 to 1000, after which the group parks an event. It applies only if
 	// this worker creates the group; otherwise, the worker warns about a different limit. The default is no limit.
@@ -73,7 +80,9 @@ func (o WorkOptions) validate() error {
 // Work handles a group's events at least once, as the member name, and keeps each stream in order.
 //
 // A handler's error or panic rejects the event, and the later events of its stream wait. See also [Delay] and [Park].
-// The handler does not receive the snapshots of [Fold].
+// The handler receives no snapshots. Work returns [ErrExpired] before the group would pass an expired event of a stream
+// with the filter's prefixes.
+//
 // When the context ends, Work gives the handler a grace period, waits for it, leaves the group, and returns nil.
 //
 // While the group has a filter with a higher version, Work waits. It resumes after a rollback, or after the group has

@@ -25,6 +25,9 @@ func newWrite(stream string, event NewEvent) (write, error) {
 		return write{}, fmt.Errorf("encoding the data of %s: %w", event.Name, err)
 	}
 	metadata, err := encode(event.Metadata)
+	if err == nil {
+		metadata, err = withEventVersion(metadata, event.EventVersion)
+	}
 	if err != nil {
 		return write{}, fmt.Errorf("encoding the metadata of %s: %w", event.Name, err)
 	}

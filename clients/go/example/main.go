@@ -51,7 +51,7 @@ const (
 
 	// Raise the version with each change of how events count. Older instances then stop applying events to the read
 	// model, and older snapshots are ignored.
-	balancesVersion = 1
+	balancesVersion = 2
 )
 
 var (
@@ -61,7 +61,8 @@ var (
 	errNotShown          = errors.New("the movement is stored, but the balances do not show it yet: repeat the request")
 
 	accounts  = sierradb.Filter{Prefixes: []string{"account:"}}
-	snapshots = sierradb.Snapshots{Every: 1000, Version: balancesVersion}
+	movements = sierradb.Filter{Prefixes: accounts.Prefixes, Names: []string{"Deposited", "Withdrawn"}, Version: balancesVersion}
+	snapshots = sierradb.Snapshots{Name: "ledger", Every: 1000, Version: balancesVersion}
 )
 
 type movement struct {
@@ -83,6 +84,8 @@ type ledger struct {
 	Balance int64
 	Version int64 // of the last event
 }
+
+func newLedger() ledger { return ledger{Version: sierradb.Empty} }
 
 func evolve(state ledger, event sierradb.Event) (ledger, error) {
 	change, err := changeOf(event)
@@ -115,7 +118,7 @@ func etag(version int64) string { return fmt.Sprintf(`"%d"`, version) }
 
 // move decides on a deposit or a withdrawal.
 func move(tx *sierradb.Tx, stream, eventName string, m movement, ifMatch string) (account, error) {
-	state, err := sierradb.Fold(tx, stream, ledger{Version: sierradb.Empty}, evolve, snapshots)
+	state, err := sierradb.Fold(tx, stream, newLedger, evolve, snapshots)
 	if err != nil {
 		return account{}, err
 	}
@@ -164,7 +167,7 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 }
 
 func (s *service) awaitBalances(ctx context.Context, outcome sierradb.Outcome[account]) error {
-	err := s.store.WaitForWith(ctx, "balances", s.db, outcome, sierradb.WaitOptions{})
+	err := s.store.WaitFor(ctx, "balances", s.db, outcome)
 	if err != nil {
 		return errors.Join(errNotShown, err)
 	}
@@ -173,7 +176,7 @@ func (s *service) awaitBalances(ctx context.Context, outcome sierradb.Outcome[ac
 
 func (s *service) getAccount(w http.ResponseWriter, r *http.Request) {
 	stream := streamOf(r.PathValue("id"))
-	state, err := sierradb.FoldStore(r.Context(), s.store, stream, ledger{Version: sierradb.Empty}, evolve, snapshots)
+	state, err := sierradb.FoldStore(r.Context(), s.store, stream, newLedger, evolve, snapshots)
 	if err != nil {
 		fail(w, err)
 		return
@@ -258,8 +261,7 @@ func statusOf(err error) int {
 }
 
 func (s *service) project(ctx context.Context) error {
-	options := sierradb.ProjectOptions{Filter: accounts, RequireTable: true}
-	options.Filter.Version = balancesVersion
+	options := sierradb.ProjectOptions{Filter: movements, Tables: []string{"balances"}}
 	return s.store.Project(ctx, "balances", s.db, options, addMovement)
 }
 
@@ -390,23 +392,10 @@ func openDatabase(url string) (*sql.DB, error) {
 	return stdlib.OpenDB(*config), nil
 }
 
-// migrate stands in for a migration tool. It creates the checkpoint table only together with the read model's table,
-// because a new checkpoint would apply all events to the old balances again.
+// migrate stands in for a migration tool.
 func migrate(db *sql.DB) error {
-	if _, err := db.Exec("SELECT 1 FROM balances LIMIT 1"); err == nil {
-		return nil
-	}
-	tx, err := db.Begin()
-	if err != nil {
-		return err
-	}
-	defer tx.Rollback()
-	_, err = tx.Exec(`CREATE TABLE balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL);
-		CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)`)
-	if err != nil {
-		return err
-	}
-	return tx.Commit()
+	_, err := db.Exec("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)")
+	return err
 }
 
 // createTables tries repeatedly, because the database may be starting, or another instance may be creating the tables.

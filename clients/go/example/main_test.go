@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -114,12 +115,15 @@ func TestExportedHandlerSpanLinksToTheRequest(t *testing.T) {
 		if err := must(store.Read(r.Context(), ada))[0].DecodeMetadata(&metadata); err != nil {
 			t.Error(err)
 		}
-		_, end := sierraotel.Tracer{}.StartHandler(r.Context(), "linked", metadata["traceparent"])
-		end(errDatabase)
-		_, end = sierraotel.Tracer{}.StartHandler(r.Context(), "unlinked", "invalid")
+		_, end := sierraotel.Tracer{}.StartSpan(r.Context(), "linked", map[string]any{"count": 2}, []map[string]string{metadata})
+		end(fmt.Errorf("wrapped: %w", &sierradb.Error{}))
+		_, end = sierraotel.Tracer{}.StartSpan(r.Context(), "unlinked", nil, []map[string]string{{"traceparent": "invalid"}})
 		end(nil)
 	})
-	traced(routes)(httptest.NewRecorder(), httptest.NewRequest("POST", "/", nil))
+	post := httptest.NewRequest("POST", "/", nil)
+	post.Header.Set("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+	post.Header.Set("tracestate", "vendor=abc")
+	traced(routes)(httptest.NewRecorder(), post)
 	flush()
 
 	spans := map[string]*tracepb.Span{}
@@ -132,7 +136,13 @@ func TestExportedHandlerSpanLinksToTheRequest(t *testing.T) {
 		t.Fatalf("got the spans %v", spans)
 	}
 	if len(linked.Links) != 1 || !slices.Equal(linked.Links[0].SpanId, request.SpanId) || len(linked.ParentSpanId) > 0 {
-		t.Errorf("%v is no root with a link to %v", linked, request)
+		t.Fatalf("%v is no root with a link to %v", linked, request)
+	}
+	if linked.Links[0].TraceState != "vendor=abc" {
+		t.Errorf("the link of %v lacks the tracestate", linked)
+	}
+	if a := linked.Attributes; len(a) != 2 || a[0].Value.GetIntValue() != 2 || a[1].Value.GetStringValue() != "*sierradb.Error" {
+		t.Errorf("%v lacks the count or the error's type", linked)
 	}
 	if linked.Status.GetCode() != tracepb.Status_STATUS_CODE_ERROR {
 		t.Errorf("%v lacks the failure", linked)

@@ -44,7 +44,7 @@ func newFixture(t *testing.T, store *sierradb.Store, advance func(time.Duration)
 }
 
 func inMemory(t *testing.T, tag string) fixture {
-	store, clock := sierradbtest.NewStore()
+	store, clock := sierradbtest.NewStore(sierradbtest.Frozen())
 	return newFixture(t, store, clock.Advance, tag)
 }
 
@@ -294,13 +294,13 @@ func TestInvalidDeadlines(t *testing.T) {
 func TestFoldAndErase(t *testing.T) {
 	onBoth(t, func(f fixture) {
 		for _, stream := range []string{f.stream, rand.Text()} {
-			calls := 0
+			calls, snapshots := 0, sierradb.Snapshots{Name: "join", Every: 2}
 			join := func(text string, event sierradb.Event) (string, error) {
 				calls++
 				return text + string(event.Payload), nil
 			}
 			fold := func() string {
-				return must(sierradb.FoldStore(f.ctx, f.store, stream, "", join, sierradb.Snapshots{Every: 2}))
+				return must(sierradb.FoldStore(f.ctx, f.store, stream, func() string { return "" }, join, snapshots))
 			}
 			f.append(stream, added, added)
 			f.equal(fold(), "11")

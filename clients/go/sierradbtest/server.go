@@ -19,7 +19,9 @@ const (
 // of error replies.
 type server struct {
 	mu         sync.Mutex
-	now        time.Time
+	now        time.Time // as of the last tick
+	advanced   time.Duration
+	isFrozen   bool
 	partitions [partitionCount]partition
 	deadlines  []deadline // pending, in the order in which they were set
 }
@@ -58,6 +60,7 @@ func (s *server) execute(pipeline [][]any) ([]any, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.tick()
 	if commands[0].name == "MULTI" {
 		replies, err := s.transact(commands[1 : len(commands)-1])
 		return []any{replies}, err

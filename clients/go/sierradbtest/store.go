@@ -13,22 +13,33 @@ import (
 // the default settings, and needs no Close.
 //
 // Project, Work, Follow, WaitFor and Reset return an error. To test a handler, call it with the events of Read.
-func NewStore() (*sierradb.Store, *Clock) { return NewStoreWith(sierradb.Options{}) }
-
-// NewStoreWith is like [NewStore], with options.
-func NewStoreWith(options sierradb.Options) (*sierradb.Store, *Clock) {
-	s := &server{now: time.Now().Truncate(time.Millisecond)}
-	return bridge.NewStore(s.execute, options).(*sierradb.Store), &Clock{server: s}
+func NewStore(options ...ClockOption) (*sierradb.Store, *Clock) {
+	return NewStoreWith(sierradb.Options{}, options...)
 }
 
-// Clock is the time of an in-memory store. It starts at the real time, and only Advance moves it. It is safe for
-// concurrent use.
+// NewStoreWith is like [NewStore], with the options of a store.
+func NewStoreWith(storeOptions sierradb.Options, options ...ClockOption) (*sierradb.Store, *Clock) {
+	s := &server{now: time.Now().Truncate(time.Millisecond)}
+	for _, option := range options {
+		option(s)
+	}
+	return bridge.NewStore(s.execute, storeOptions).(*sierradb.Store), &Clock{server: s}
+}
+
+// A ClockOption is the result of [Frozen].
+type ClockOption func(*server)
+
+// Frozen stops the clock at the creation of the store, so that only [Clock.Advance] moves it.
+func Frozen() ClockOption { return func(s *server) { s.isFrozen = true } }
+
+// Clock is the time of an in-memory store: the real time plus all advances. It is safe for concurrent use.
 type Clock struct{ server *server }
 
 // Now returns the store's time, from which a test can compute the argument of SetDeadlineAt.
 func (c *Clock) Now() time.Time {
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
+	c.server.tick()
 	return c.server.now
 }
 
@@ -38,8 +49,30 @@ func (c *Clock) Advance(duration time.Duration) {
 	if duration < 0 {
 		panic(fmt.Sprintf("sierradbtest: Advance needs a duration that is not negative, got %v", duration))
 	}
-	c.server.mu.Lock()
-	defer c.server.mu.Unlock()
-	c.server.now = c.server.now.Add(duration)
-	c.server.fireDeadlines()
+	s := c.server
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.advanced += duration
+	if s.isFrozen {
+		s.now = s.now.Add(duration)
+	} else {
+		// A due time is rounded up to a millisecond, so an advance by its exact distance could otherwise fall short.
+		s.moveTo(time.Now().Add(s.advanced).Add(time.Millisecond - 1).Truncate(time.Millisecond))
+	}
+	s.fireDeadlines()
+}
+
+// tick lets the clock follow the real time, and fires the deadlines that have become due.
+func (s *server) tick() {
+	if !s.isFrozen {
+		s.moveTo(time.Now().Add(s.advanced).Round(0))
+		s.fireDeadlines()
+	}
+}
+
+// moveTo never moves the clock back.
+func (s *server) moveTo(t time.Time) {
+	if t.After(s.now) {
+		s.now = t
+	}
 }

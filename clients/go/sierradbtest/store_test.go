@@ -3,6 +3,7 @@ package sierradbtest_test
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestAdvanceFiresDeadlinesInOrderAtTheirDueTimes(t *testing.T) {
-	store, clock := sierradbtest.NewStore()
+	store, clock := sierradbtest.NewStore(sierradbtest.Frozen())
 	f, start := newFixture(t, store, clock.Advance, "1"), clock.Now()
 	f.decide(func(tx *sierradb.Tx) {
 		tx.SetDeadline(f.stream, 2*time.Hour, expired)
@@ -27,6 +28,26 @@ func TestAdvanceFiresDeadlinesInOrderAtTheirDueTimes(t *testing.T) {
 		f.equal(event.Time.Sub(start), []time.Duration{1, 2, 25}[i]*time.Hour)
 	}
 	f.equal(f.contents(f.stream), "Expired23 Added1")
+}
+
+func TestClockIsTheRealTimePlusAllAdvances(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, clock := sierradbtest.NewStore()
+		_, frozen := sierradbtest.NewStore(sierradbtest.Frozen())
+		f, start := newFixture(t, store, clock.Advance, "1"), time.Now()
+		time.Sleep(time.Second + time.Microsecond)
+		f.decide(func(tx *sierradb.Tx) {
+			tx.SetDeadlineAt(f.stream, time.Now().Add(time.Hour), expired)
+			tx.SetDeadline(f.other, time.Hour+time.Second, expired)
+		})
+		clock.Advance(time.Hour)
+		f.equal(f.contents(f.stream)+"|"+f.contents(f.other), "Expired23|")
+
+		time.Sleep(time.Minute)
+		f.equal(must(store.Read(f.ctx, f.other))[0].Time.Sub(start), time.Hour+2*time.Second)
+		f.equal(clock.Now().Sub(time.Now()), time.Hour)
+		f.equal(frozen.Now().Sub(start), time.Duration(0))
+	})
 }
 
 func TestAdvanceRejectsANegativeDuration(t *testing.T) {

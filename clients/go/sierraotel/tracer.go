@@ -7,44 +7,76 @@ package sierraotel
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 )
 
-const (
-	scopeName      = "sierradb"
-	traceparentKey = "traceparent"
-)
+const scopeName = "sierradb"
 
 // Tracer implements sierradb.Tracer with the global tracer provider. It always uses the W3C format, whatever the global
 // propagator is.
 type Tracer struct{}
 
-// Traceparent returns the traceparent of the context's span, or "" if the context has no valid span.
-func (Tracer) Traceparent(ctx context.Context) string {
+// TraceContext returns the W3C context of the context's span. Both values are "" if the context has no valid span.
+func (Tracer) TraceContext(ctx context.Context) (traceparent, tracestate string) {
 	carrier := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, carrier)
-	return carrier[traceparentKey]
+	return carrier["traceparent"], carrier["tracestate"]
 }
 
-// StartHandler starts a consumer span in a new trace. The span links to the traceparent in link, if that is valid.
-func (Tracer) StartHandler(ctx context.Context, name, link string) (context.Context, func(error)) {
-	options := []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindConsumer)}
-	origin := propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparentKey: link})
-	if linked := trace.LinkFromContext(origin); linked.SpanContext.IsValid() {
-		options = append(options, trace.WithLinks(linked))
-	}
+// StartSpan starts a consumer span in a new trace, with those links that are valid.
+func (Tracer) StartSpan(
+	ctx context.Context, name string, attributes map[string]any, links []map[string]string,
+) (context.Context, func(error)) {
 	// Without an SDK, the option WithNewRoot has no effect, and the handler would continue the span of its worker.
 	root := trace.ContextWithSpanContext(ctx, trace.SpanContext{})
-	ctx, span := otel.Tracer(scopeName).Start(root, name, options...)
+	ctx, span := otel.Tracer(scopeName).Start(root, name,
+		trace.WithSpanKind(trace.SpanKindConsumer),
+		trace.WithAttributes(convertAttributes(attributes)...),
+		trace.WithLinks(validLinks(links)...))
 	return ctx, func(failure error) {
 		if failure != nil {
 			span.RecordError(failure)
+			span.SetAttributes(attribute.String("error.type", errorType(failure)))
 			span.SetStatus(codes.Error, failure.Error())
 		}
 		span.End()
 	}
+}
+
+func convertAttributes(attributes map[string]any) []attribute.KeyValue {
+	var converted []attribute.KeyValue
+	for key, value := range attributes {
+		if number, isNumber := value.(int); isNumber {
+			converted = append(converted, attribute.Int(key, number))
+		} else {
+			converted = append(converted, attribute.String(key, fmt.Sprint(value)))
+		}
+	}
+	return converted
+}
+
+func validLinks(carriers []map[string]string) []trace.Link {
+	var links []trace.Link
+	for _, carrier := range carriers {
+		origin := propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier(carrier))
+		if link := trace.LinkFromContext(origin); link.SpanContext.IsValid() {
+			links = append(links, link)
+		}
+	}
+	return links
+}
+
+// errorType names the type of the innermost error, because the types of wrappers do not classify a failure.
+func errorType(err error) string {
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return fmt.Sprintf("%T", err)
 }

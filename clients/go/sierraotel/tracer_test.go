@@ -9,13 +9,13 @@ import (
 // The tests with an SDK belong to the example service, so that this module needs only the API.
 func TestWithoutAnSDK(t *testing.T) {
 	const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-	ctx := propagation.TraceContext{}.Extract(t.Context(), propagation.MapCarrier{traceparentKey: traceparent})
-	if got := (Tracer{}).Traceparent(ctx); got != traceparent {
-		t.Errorf("got the traceparent %q, want %q", got, traceparent)
+	ctx := propagation.TraceContext{}.Extract(t.Context(), propagation.MapCarrier{"traceparent": traceparent, "tracestate": "vendor=abc"})
+	if got, state := (Tracer{}).TraceContext(ctx); got != traceparent || state != "vendor=abc" {
+		t.Errorf("got the traceparent %q and the tracestate %q", got, state)
 	}
-	handling, end := Tracer{}.StartHandler(ctx, "process emails", traceparent)
+	handling, end := Tracer{}.StartSpan(ctx, "process emails", nil, []map[string]string{{"traceparent": traceparent}})
 	defer end(nil)
-	if got := (Tracer{}).Traceparent(handling); got != "" {
+	if got, _ := (Tracer{}).TraceContext(handling); got != "" {
 		t.Errorf("the handler continues the trace %q", got)
 	}
 }

@@ -103,7 +103,7 @@ func (j job) run(ctx context.Context, url, millis, operation string, words []str
 		raw := sierradb.NewEvent{Name: "Raw", Data: []byte{0, 255, 13, 10}, Metadata: []byte{128}}
 		must(store.Append(limit, words[0], sierradb.Any, raw, sierradb.NewEvent{Name: "größe", Data: sample{math.MaxInt64}}))
 	case "read":
-		for _, e := range must(store.Read(limit, words[0])) {
+		for _, e := range must(store.ReadRemaining(limit, words[0])) {
 			var data sample
 			if e.Name == "größe" {
 				must(0, e.Decode(&data))
@@ -117,7 +117,8 @@ func (j job) run(ctx context.Context, url, millis, operation string, words []str
 			time.Sleep(100 * time.Millisecond)
 		}
 	case "follow":
-		for page, err := range store.Follow(ctx, words[0], sierradb.Filter{Prefixes: words[1:]}) {
+		settings := sierradb.FollowOptions{Filter: sierradb.Filter{Prefixes: words[1:]}, AllowExpired: true}
+		for page, err := range store.FollowWith(ctx, words[0], settings) {
 			for _, event := range must(page, err).Events {
 				j.say("event", event.Stream, event.Version)
 			}

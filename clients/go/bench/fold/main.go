@@ -35,6 +35,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+func zero[T any]() (value T) { return value }
+
 func evolve(quantity int, event sierradb.Event) (int, error) {
 	var each item
 	err := event.Decode(&each)
@@ -53,7 +55,7 @@ func median(times []time.Duration) time.Duration {
 
 func peakHeapOfFold(ctx context.Context, store *sierradb.Store, stream string) uint64 {
 	runtime.GC()
-	return must(sierradb.FoldStore(ctx, store, stream, 0, func(peak uint64, event sierradb.Event) (uint64, error) {
+	return must(sierradb.FoldStore(ctx, store, stream, zero[uint64], func(peak uint64, event sierradb.Event) (uint64, error) {
 		if event.Version%interval != 0 {
 			return peak, nil
 		}
@@ -84,7 +86,7 @@ func main() {
 		decision := timed(func() {
 			must(sierradb.Decide(ctx, store, func(tx *sierradb.Tx) (int, error) {
 				tx.Append(long, added)
-				return sierradb.Fold(tx, long, 0, evolve, sierradb.Snapshots{Every: interval})
+				return sierradb.Fold(tx, long, zero[int], evolve, sierradb.Snapshots{Name: "quantity", Every: interval})
 			}))
 		})
 		decisions = append(decisions, decision)

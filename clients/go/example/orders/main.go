@@ -73,14 +73,14 @@ func main() {
 	_, err = db.Exec("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, status TEXT)")
 	check(err)
 	changes := sierradb.Filter{Prefixes: []string{"order-"}, Names: []string{"OrderPlaced", "OrderPaid"}}
-	options := sierradb.ProjectOptions{Filter: changes, UntilCaughtUp: true}
+	options := sierradb.ProjectOptions{Filter: changes, Tables: []string{"orders"}, UntilCaughtUp: true}
 	check(store.Project(ctx, "orders", db, options, setStatus))
 	var status string
 	check(db.QueryRow("SELECT status FROM orders WHERE id = ?", order).Scan(&status))
 	fmt.Println(order, status)
 
 	// Work: handle each payment at least once, until you press Ctrl-C.
-	payments := sierradb.Filter{Names: []string{"OrderPaid"}}
+	payments := sierradb.Filter{Prefixes: []string{"order-"}, Names: []string{"OrderPaid"}}
 	check(store.WorkWith(ctx, "emails", sierradb.WorkOptions{Filter: payments}, sendEmail))
 }
 

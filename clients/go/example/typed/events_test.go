@@ -49,7 +49,7 @@ func TestOldAndNewEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	balances, err := sierradb.FoldStore(t.Context(), store, "wallet-1", map[string]int64{}, evolve)
+	balances, err := sierradb.FoldStore(t.Context(), store, "wallet-1", func() map[string]int64 { return map[string]int64{} }, evolve)
 	if err != nil || balances["EUR"] != 2 || balances["USD"] != 3 {
 		t.Errorf("got %v and the error %v, want 2 EUR and 3 USD", balances, err)
 	}

@@ -12,6 +12,8 @@ var (
 	Commit = 45 * time.Second
 	// Grace lets an interrupted statement or transaction end, before the client closes the connection.
 	Grace = 2 * time.Second
+	// Exchange is how long the client waits for the replacement of its reserved connection, if the pool has room.
+	Exchange = 250 * time.Millisecond
 
 	// Handlers is how long the handlers of a transaction run before the client first checks their backend.
 	Handlers = 30 * time.Second

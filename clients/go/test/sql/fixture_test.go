@@ -24,7 +24,10 @@ import (
 	"example.invalid/owner/sierradb.git/clients/go/internal/limits"
 )
 
-const model = "bookings"
+const (
+	model   = "bookings"
+	columns = "(sequence BIGINT, name TEXT)"
+)
 
 var (
 	postgresDrivers = []string{"pgx", "postgres"}
@@ -74,8 +77,9 @@ func with(t *testing.T, drivers []string, test func(*fixture)) {
 			logs.clear()
 			f.store, f.client = must(sierradb.Connect(address)), redis.NewClient(must(redis.ParseURL(address)))
 			t.Cleanup(func() { f.succeeds(errors.Join(f.store.Close(), f.client.Close())) })
-			f.options.Filter.Prefixes = []string{f.stream}
-			must(f.db.Exec("CREATE TABLE applied (sequence BIGINT, name TEXT)"))
+			f.options.Filter = sierradb.Filter{Prefixes: []string{f.stream}, Names: []string{"A", "B", "C"}}
+			f.options.Tables = []string{"applied"}
+			must(f.db.Exec("CREATE TABLE applied " + columns))
 			test(f)
 		})
 	}

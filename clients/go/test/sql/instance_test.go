@@ -3,6 +3,7 @@ package sqltest
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"net/url"
 	"strings"
 	"sync"
@@ -58,7 +59,7 @@ func (f *fixture) await(target sierradb.WaitTarget) {
 func (f *fixture) waitFor(timeout time.Duration, target sierradb.WaitTarget) error {
 	ctx, cancel := context.WithTimeout(f.ctx, timeout)
 	defer cancel()
-	return f.store.WaitForWith(ctx, model, f.db, target, sierradb.WaitOptions{Schema: f.options.Schema})
+	return f.store.WaitForWith(ctx, model, f.db, target, sierradb.WaitOptions{})
 }
 
 func (f *fixture) catchUp(handler sierradb.ProjectHandler) error {
@@ -67,8 +68,10 @@ func (f *fixture) catchUp(handler sierradb.ProjectHandler) error {
 	return f.store.Project(f.ctx, model, f.db, options, handler)
 }
 
-func (f *fixture) reset() error {
-	return f.store.ResetWith(f.ctx, model, f.db, sierradb.ResetOptions{Schema: f.options.Schema}, clearApplied)
+func (f *fixture) reset() error { return f.store.Reset(f.ctx, model, f.db, clearApplied) }
+
+func (f *fixture) resetWith(options sierradb.ResetOptions) error {
+	return f.store.ResetWith(f.ctx, model, f.db, options, clearApplied)
 }
 
 func clearApplied(_ context.Context, tx *sql.Tx) error { return execute(tx, "DELETE FROM applied") }
@@ -91,13 +94,35 @@ func (f *fixture) exec(statement string, args ...any) {
 	})
 }
 
+// execAtomically is like exec, for several statements in one transaction.
+func (f *fixture) execAtomically(statements ...string) {
+	f.Helper()
+	f.eventually(statements[0], func() bool {
+		tx := must(f.db.Begin())
+		defer tx.Rollback()
+		return execute(tx, strings.Join(statements, "; ")) == nil && tx.Commit() == nil
+	})
+}
+
 func (f *fixture) value(query string) (value string) {
 	f.Helper()
 	f.eventually(query, func() bool { return f.db.QueryRow(query).Scan(&value) == nil })
 	return value
 }
 
-func (f *fixture) token() string { return f.value("SELECT token FROM sierradb_read_models") }
+func (f *fixture) token() string { return f.row(model) }
+
+func (f *fixture) row(name string) string {
+	return f.value("SELECT token FROM sierradb_read_models WHERE name = '" + name + "'")
+}
+
+func (f *fixture) failsAsProjection(err error, part string) {
+	f.Helper()
+	f.errorSays(err, part)
+	if _, ok := errors.AsType[*sierradb.ProjectionError](err); !ok {
+		f.Errorf("%v is no ProjectionError", err)
+	}
+}
 
 func (f *fixture) equal(got, want any) {
 	f.Helper()

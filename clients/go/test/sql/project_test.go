@@ -47,13 +47,13 @@ func TestHandlersReceiveOnlyTheApplicationsEvents(t *testing.T) {
 		"StreamErased RequestCompleted": record,
 	} {
 		with(t, sqliteDrivers, func(f *fixture) {
-			f.options.OnDeletion = onDeletion
+			f.options.OnDeletion, f.options.Filter.Names = onDeletion, []string{"Snapshot", "RequestCompleted"}
 			f.decide(f.stream, "Secret")
 			f.decide(f.stream+"~", "Snapshot")
 			must(f.store.Erase(f.ctx, f.stream))
 			f.decide(f.stream+"~", "Snapshot")
 			f.decide(f.stream, "RequestCompleted")
-			request := sierradb.ExecuteOptions{Key: f.stream + ":request"}
+			request := sierradb.ExecuteOptions{Key: f.stream + ":request", Fingerprint: []byte("body")}
 			outcome := must(sierradb.Execute(f.ctx, f.store, request, func(*sierradb.Tx) (int, error) { return 0, nil }))
 			f.projectUntil(at(outcome.Position), record)
 			f.hasApplied(want)
@@ -64,7 +64,7 @@ func TestHandlersReceiveOnlyTheApplicationsEvents(t *testing.T) {
 func TestDeletionsNeedNoPrefix(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		name := rand.Text()
-		f.options = sierradb.ProjectOptions{Filter: sierradb.Filter{Names: []string{name}}, AllowExpired: true}
+		f.options.Filter, f.options.AllowExpired = sierradb.Filter{Names: []string{name}}, true
 		f.options.OnDeletion = func(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
 			if !strings.Contains(string(event.Payload), f.stream) {
 				return nil
@@ -85,7 +85,7 @@ func TestWaitFor(t *testing.T) {
 			defer cancel()
 			f.errorIs(f.store.WaitFor(ctx, model, f.db, position), sierradb.ErrReadModelTimeout)
 		}
-		f.succeeds(f.store.WaitFor(f.ctx, model, f.db, f.decide(f.stream)))
+		f.errorSays(f.store.WaitFor(f.ctx, model, f.db, f.decide(f.stream)), "pass the outcome")
 		excluded := f.decide("other-"+f.stream, "A")
 		timesOut(excluded)
 		f.projectUntil(at(excluded), record)
@@ -176,7 +176,7 @@ func TestChangedFilterNeedsANewNameOrVersion(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		f.projectUntil(at(f.decide(f.stream, "A")), record)
 		f.options.Filter.Names = []string{"B"}
-		f.errorSays(f.project(record), "Reset, or rebuild the read model under a new name")
+		f.errorSays(f.project(record), "belongs to another filter")
 		f.options.Filter.Version = 1
 		f.projectUntil(at(f.decide(f.stream, "A", "B")), record)
 		f.hasApplied("A B")

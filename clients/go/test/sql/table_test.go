@@ -29,23 +29,82 @@ func (f *fixture) addSchema() (name, quoted string) {
 	return name, quoted
 }
 
-func TestVanishedTableIsNotCreatedAgain(t *testing.T) {
+func TestLostCheckpointNeverDoublesAReadModel(t *testing.T) {
+	for _, loss := range []string{"DROP TABLE sierradb_read_models", "DELETE FROM sierradb_read_models"} {
+		with(t, allDrivers, func(f *fixture) {
+			ended := make(chan error)
+			go func() { ended <- f.project(record) }()
+			f.await(f.decide(f.stream, "A"))
+			f.exec(loss)
+			f.decide(f.stream, "B")
+			f.failsAsProjection(<-ended, "the table applied has rows")
+			f.failsAsProjection(f.catchUp(record), "call ResetWith with Tables and Filter")
+			f.errorSays(f.reset(), "no checkpoint with this name")
+			f.hasApplied("A")
+
+			f.succeeds(f.resetWith(sierradb.ResetOptions{Tables: f.options.Tables, Filter: f.options.Filter}))
+			f.succeeds(f.catchUp(record))
+			f.hasApplied("A B")
+		})
+	}
+}
+
+func TestEmptiedOrMissingTableIsNoticed(t *testing.T) {
+	for change, want := range map[string]string{"DELETE FROM applied": "had rows", "DROP TABLE applied": "does not exist"} {
+		with(t, allDrivers, func(f *fixture) {
+			ended := make(chan error)
+			go func() { ended <- f.project(record) }()
+			f.await(f.decide(f.stream, "A"))
+			f.exec(change)
+			f.failsAsProjection(f.catchUp(record), want)
+			f.decide(f.stream, "B")
+			f.failsAsProjection(<-ended, want)
+
+			f.exec("CREATE TABLE IF NOT EXISTS applied " + columns)
+			f.succeeds(f.reset())
+			f.succeeds(f.catchUp(record))
+			f.hasApplied("A B")
+		})
+	}
+}
+
+func TestHandlerMayEmptyItsTables(t *testing.T) {
 	with(t, allDrivers, func(f *fixture) {
-		ended := make(chan error)
-		go func() { ended <- f.project(record) }()
-		f.await(f.decide(f.stream, "A"))
-		f.exec("DROP TABLE sierradb_read_models")
-		f.decide(f.stream, "B")
-		f.errorSays(<-ended, "has vanished, probably because a migration tool")
+		f.exec(`CREATE TABLE "Unused" ` + columns)
+		f.options.Tables = []string{"APPLIED", `"Unused"`}
+		handler := recordThen(func(tx *sql.Tx) error { return execute(tx, "DELETE FROM applied") })
+		for _, step := range [][2]string{{"A", `["applied"]`}, {"B", "[]"}, {"C", `["applied"]`}} {
+			f.decide(f.stream, step[0])
+			f.succeeds(f.catchUp(handler))
+			f.equal(f.row("$definition:"+model), `{"tables":["Unused","applied"],"filled":`+step[1]+
+				`,"names":["A","B","C"],"prefixes":["`+f.stream+`"],"version":0}`)
+		}
+	})
+}
 
-		f.options.RequireTable = true
-		f.errorSays(f.project(record), "RequireTable")
-		f.hasApplied("A")
-
-		f.exec("DELETE FROM applied")
-		f.exec(createCheckpoints)
+func TestReadModelNeedsItsTablesAndNames(t *testing.T) {
+	with(t, allDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
 		f.succeeds(f.catchUp(record))
-		f.hasApplied("A B")
+		f.errorSays(f.store.Project(f.ctx, "$definition:a", f.db, f.options, record), "must not start with")
+
+		_, other := f.addSchema()
+		f.exec("CREATE TABLE " + other + ".foreign_table " + columns)
+		f.exec("CREATE TABLE second " + columns)
+		for want, tables := range map[string][]string{
+			"needs the tables":                nil,
+			"Tables must hold":                {""},
+			"missing does not exist":          {"applied", "missing"},
+			"must be in one schema":           {"applied", other + ".foreign_table"},
+			"raise the filter's Version to 1": {"applied", "second"},
+		} {
+			f.options.Tables = tables
+			f.errorSays(f.catchUp(record), want)
+		}
+		f.options.Tables, f.options.Filter.Version = []string{"applied", "second"}, 1
+		f.succeeds(f.catchUp(record))
+		f.options.Filter.Names = nil
+		f.errorSays(f.catchUp(record), "set the filter's Names")
 	})
 }
 
@@ -54,8 +113,7 @@ func TestDeletedRowRestartsTheReadModel(t *testing.T) {
 		stop := f.start(record)
 		f.await(f.decide(f.stream, "A"))
 		f.equal(logs.count("starts from the first event"), 1)
-		f.exec("DELETE FROM applied")
-		f.exec("DELETE FROM sierradb_read_models")
+		f.execAtomically("DELETE FROM sierradb_read_models", "DELETE FROM applied")
 		f.await(f.decide(f.stream, "B"))
 		f.succeeds(stop())
 		f.hasApplied("A B")
@@ -64,38 +122,112 @@ func TestDeletedRowRestartsTheReadModel(t *testing.T) {
 	})
 }
 
-func TestSchemaSeparatesCheckpoints(t *testing.T) {
+func TestQualifiedTablesHaveTheirOwnCheckpoint(t *testing.T) {
 	with(t, allDrivers, func(f *fixture) {
 		position := f.decide(f.stream, "A")
 		f.succeeds(f.catchUp(record))
-		var quoted string
-		f.options.Schema, quoted = f.addSchema()
-		f.errorSays(f.reset(), "does not exist")
+		_, tenant := f.addSchema()
+		tables := []string{tenant + ".applied"}
+		f.exec("CREATE TABLE " + tables[0] + columns)
+		f.errorSays(f.resetWith(sierradb.ResetOptions{Tables: tables}), "no checkpoint with this name")
+
+		f.options.Tables = tables
 		f.succeeds(f.catchUp(record))
-		f.await(position)
+		f.succeeds(f.store.WaitForWith(f.ctx, model, f.db, position, sierradb.WaitOptions{Tables: tables}))
 		f.hasApplied("A A")
-
-		f.succeeds(f.reset())
-		f.equal(f.value("SELECT token FROM "+quoted+".sierradb_read_models"), "")
+		f.succeeds(f.resetWith(sierradb.ResetOptions{Tables: tables}))
+		f.equal(f.value("SELECT token FROM "+tenant+".sierradb_read_models WHERE name = '"+model+"'"), "")
 		f.equal(f.token() == "", false)
-		f.equal(logs.count("not in the current schema"), 0)
-
-		f.options.Schema = "missing"
-		f.errorSays(f.catchUp(record), `creating the table "missing"`)
-		f.options.Schema = "a\x00"
-		f.errorSays(f.catchUp(record), "Schema must be")
 	})
 }
 
-func TestVisibleTableInAnotherSchemaIsUsedWithAWarning(t *testing.T) {
+func TestTenantIgnoresTheCheckpointOfASharedSchema(t *testing.T) {
 	with(t, postgresDrivers, func(f *fixture) {
-		f.decide(f.stream, "A")
+		position := f.decide(f.stream, "A")
 		f.succeeds(f.catchUp(record))
-		_, quoted := f.addSchema()
-		f.reopen("search_path", quoted+","+f.value("SELECT current_schema()"))
+		_, tenant := f.addSchema()
+		f.reopen("search_path", tenant+","+f.value("SELECT current_schema()"))
+		f.await(position) // the tables are still those of the shared schema
+
+		f.exec("CREATE TABLE applied " + columns)
+		f.errorIs(f.waitFor(30*time.Millisecond, position), sierradb.ErrReadModelTimeout)
+		f.errorSays(f.reset(), "does not belong to the tables")
 		f.succeeds(f.catchUp(record))
+		f.await(position)
 		f.hasApplied("A")
-		f.equal(logs.count("not in the current schema"), 1)
+	})
+}
+
+// storeWithoutDefinition applies the stored events as release 0.10.0 does, with a checkpoint in the given table.
+func (f *fixture) storeWithoutDefinition(checkpoints string) {
+	f.exec(strings.Replace(createCheckpoints, "sierradb_read_models", checkpoints, 1))
+	for page, err := range f.store.FollowWith(f.ctx, "", sierradb.FollowOptions{Filter: f.options.Filter}) {
+		for _, event := range must(page, err).Events {
+			f.exec("INSERT INTO applied VALUES ($1, $2)", event.Sequence, event.Name)
+		}
+		if page.CaughtUp {
+			f.exec("INSERT INTO "+checkpoints+" VALUES ($1, $2)", model, page.Token)
+			return
+		}
+	}
+}
+
+func TestCheckpointWithoutADefinitionKeepsItsPosition(t *testing.T) {
+	with(t, allDrivers, func(f *fixture) {
+		position := f.decide(f.stream, "A", "D")
+		f.storeWithoutDefinition("sierradb_read_models")
+		f.await(position)
+		f.decide(f.stream, "D")
+		f.errorSays(f.catchUp(record), "raise the filter's Version to 1")
+		f.options.Filter.Names, f.options.Filter.Version = []string{"A", "D"}, 1
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("A D")
+		f.equal(strings.Contains(f.row("$definition:"+model), `"filled":["applied"]`), true)
+	})
+}
+
+func TestCheckpointInAnotherSchemaMovesWithTheStatementsOfTheError(t *testing.T) {
+	with(t, allDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		_, other := f.addSchema()
+		f.storeWithoutDefinition(other + ".sierradb_read_models")
+		f.decide(f.stream, "B")
+		f.options.Filter.Version = 1
+		err := f.catchUp(record)
+		f.failsAsProjection(err, "stop all instances")
+		_, statements, _ := strings.Cut(err.Error(), "and run: ")
+		must(f.db.Exec(statements))
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("A B")
+	})
+}
+
+func TestHandlerMayChooseItsRoleAndTenant(t *testing.T) {
+	with(t, postgresDrivers, func(f *fixture) {
+		admin, role := f.db, "role_"+strings.ToLower(rand.Text())
+		if _, err := admin.Exec("CREATE ROLE " + role); err != nil {
+			f.Skip("needs the permission to create roles:", err)
+		}
+		f.Cleanup(func() { must(admin.Exec("DROP OWNED BY " + role + "; DROP ROLE " + role)) })
+		f.exec("GRANT " + role + " TO CURRENT_USER")
+		f.exec("GRANT ALL ON SCHEMA " + f.value("SELECT current_schema()") + " TO " + role)
+		f.exec("GRANT ALL ON applied TO " + role)
+		f.exec("ALTER TABLE applied ENABLE ROW LEVEL SECURITY")
+		f.exec("CREATE POLICY tenant ON applied USING (current_setting('app.tenant')::int = 1)")
+		asTenant := func(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
+			return errors.Join(execute(tx, "SET LOCAL ROLE "+role+"; SET LOCAL app.tenant = 1"), record(ctx, tx, event))
+		}
+
+		f.decide(f.stream, "A")
+		f.succeeds(f.catchUp(asTenant)) // only the handler has the role
+		f.exec("DROP TABLE sierradb_read_models; DELETE FROM applied")
+		f.reopen("role", role)
+		for _, name := range []string{"B", "C"} {
+			f.decide(f.stream, name)
+			f.succeeds(f.catchUp(asTenant))
+		}
+		f.db = admin
+		f.hasApplied("A B C")
 	})
 }
 
@@ -161,7 +293,7 @@ func TestResetRepairsAPartlyStoredPageAndAChangedFilter(t *testing.T) {
 		f.hasApplied("A B C")
 
 		f.options.Filter.Names = []string{"C"}
-		f.succeeds(f.reset())
+		f.succeeds(f.resetWith(sierradb.ResetOptions{Filter: f.options.Filter}))
 		f.succeeds(f.catchUp(record))
 		f.hasApplied("C")
 	})
@@ -222,7 +354,7 @@ func TestEarlyStopKeepsADatabaseInMemory(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		f.openPool(":memory:")
 		f.db.SetMaxOpenConns(1)
-		f.exec("CREATE TABLE applied (sequence BIGINT, name TEXT)")
+		f.exec("CREATE TABLE applied " + columns)
 		for delay := range 300 {
 			ctx, cancel := context.WithTimeout(f.ctx, time.Duration(delay)*time.Microsecond)
 			f.succeeds(f.store.Project(ctx, model, f.db, f.options, record))

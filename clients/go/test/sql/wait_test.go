@@ -81,6 +81,7 @@ func TestWaitForWhatADecisionHasRead(t *testing.T) {
 		}))
 		f.equal(outcome.Position, sierradb.Position{Partition: sierradb.Empty, Sequence: sierradb.Empty})
 		f.equal(outcome.ReadPositions[0], newest)
+		f.errorSays(f.waitFor(time.Minute, outcome.Position), "pass the outcome")
 		f.errorIs(f.waitFor(30*time.Millisecond, outcome), sierradb.ErrReadModelTimeout)
 		f.succeeds(f.catchUp(record))
 		f.await(outcome)
@@ -108,7 +109,7 @@ func TestDivergedCheckpointFailsAWaitUntilAReset(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		passed := f.decide(f.stream, "A")
 		f.succeeds(f.catchUp(record))
-		f.exec("UPDATE sierradb_read_models SET token = $1", fromAnotherHistory(f.token(), passed.Partition))
+		f.exec("UPDATE sierradb_read_models SET token = $1 WHERE name = $2", fromAnotherHistory(f.token(), passed.Partition), model)
 		f.errorIs(f.waitFor(time.Minute, passed), sierradb.ErrDiverged)
 		ahead := f.decide(f.stream, "B")
 		f.eventually("a timeout reports the divergence", func() bool {
