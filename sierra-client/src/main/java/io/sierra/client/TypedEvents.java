@@ -144,10 +144,13 @@ public final class TypedEvents<E> {
         return new Processor<>(client, dispatcher, types, name, version);
     }
 
-    /** Returns a builder for workers that share a stream's events as this consumer group. */
+    /** Returns a builder for workers that share the events as this consumer group. */
     public Workers<E> workers(String group) {
         return new Workers<>(
-                client.context(), types, this::transaction, new ConsumerGroupSettings(group));
+                client.context(),
+                types,
+                this::transaction,
+                new ConsumerGroupSettings(group, types.names()));
     }
 
     /** Creates a command handler for the aggregates that {@code decider} defines. */

@@ -213,6 +213,11 @@ class ClientManualTest {
                                 .nodes("127.0.0.1:" + server.address().getPort())
                                 .connect()) {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
+            Subscription emails =
+                    orders.workers("emails")
+                            .streamsWithPrefix("order-")
+                            .only(Paid.class)
+                            .forEach(stored -> System.out.println(stored.event()));
             Subscription billing =
                     orders.workers("billing").stream("orders:{shop}")
                             .parallel(8)
@@ -227,6 +232,8 @@ class ClientManualTest {
 
             Appended placed = orders.append("orders:{shop}", ExpectedVersion.any(), PLACED);
 
+            Appended paid = orders.append("order-1", ExpectedVersion.any(), new Paid("cash"));
+            assertThat(emails.awaitPast(paid, Duration.ofSeconds(30))).isTrue();
             assertThat(billing.awaitPast(placed, Duration.ofSeconds(30))).isTrue();
             assertThat(paying.awaitPast(placed, Duration.ofSeconds(30))).isTrue();
             assertThat(orders.read("paid:{shop}")).hasSize(1);

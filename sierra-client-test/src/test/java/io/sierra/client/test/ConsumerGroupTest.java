@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.RefusedException;
@@ -102,6 +103,27 @@ class ConsumerGroupTest {
         assertThat(received).hasSize(40).doesNotHaveDuplicates().doesNotContain(20L);
         assertThat(pending()).isEmpty();
         assertThat(list("XINFO", "CONSUMERS", IN, GROUP)).isEmpty();
+    }
+
+    @Test
+    void trimmedEvents_stopTheWorkersBeforeTheyPassThem_unlessHandledOrAllowed() {
+        Workers.Handler<Event> receive = stored -> received.add(stored.version());
+        finish(workers.forEach(receive), append(orders, 1));
+        client.command("ETRIM", IN, "KEEP", 0).join();
+        append(orders, 1);
+        client.command("EERASE", IN, 1, 1).join();
+        finish(workers.forEach(receive), append(orders, 1));
+        Appended last = append(orders, 3);
+        client.command("ETRIM", IN, "KEEP", 1, "FORCE").join();
+
+        for (int start = 0; start < 2; start++) {
+            assertThatThrownBy(workers.forEach(receive)::join)
+                    .isInstanceOf(ExpiredEventsException.class)
+                    .hasMessageContainingAll("events 3 to 4", "allowExpired()");
+        }
+        finish(workers.allowExpired().forEach(receive), last);
+
+        assertThat(received).containsExactly(0L, 2L, 5L);
     }
 
     @Test
@@ -384,8 +406,8 @@ class ConsumerGroupTest {
 
     @Test
     void invalidSettings_andMissingPermission_areRejected() {
-        assertThatThrownBy(() -> orders.workers(GROUP).forEach(_ -> {}))
-                .hasMessageContaining("has no stream");
+        assertThatThrownBy(() -> workers.streamsWithPrefix("a").forEach(_ -> {}))
+                .hasMessageContaining("cannot be combined");
         assertThatThrownBy(() -> workers.maxDeliveries(0))
                 .hasMessage("maxDeliveries must be at least 1, but got 0");
 

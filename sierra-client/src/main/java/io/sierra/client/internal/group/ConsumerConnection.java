@@ -159,6 +159,18 @@ final class ConsumerConnection {
         return null;
     }
 
+    /** Returns the reply of {@code XINFO STREAM}, or null if the stream does not exist. */
+    RespValue.@Nullable Dictionary streamInfo() throws IOException {
+        RespValue reply = server.call("XINFO", "STREAM", stream);
+        return reply instanceof RespValue.Failed rejection && rejection.code().equals("ERR")
+                ? null
+                : requireSuccess(reply).asDictionary();
+    }
+
+    RespValue groupsInfo() throws IOException {
+        return call("XINFO", "GROUPS", stream);
+    }
+
     /** Throws if the node cannot reach the stream's leader, as in a network partition. */
     void requireLeader() throws IOException {
         call("ESVER", stream);

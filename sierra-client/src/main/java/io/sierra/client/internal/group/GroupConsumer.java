@@ -1,10 +1,7 @@
 package io.sierra.client.internal.group;
 
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.RefusedException;
-import io.sierra.client.Subscription.State;
-import io.sierra.client.internal.connection.NodeAddress;
-import io.sierra.client.internal.connection.NodeConnector;
-import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
@@ -12,32 +9,16 @@ import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a consumer group: fetches an event, calls the handler, and reports the outcome. It
- * holds one event at a time, so waiting events never use up deliveries. Runs on a single thread.
+ * One member of an {@code XREADGROUP} group: fetches an event, calls the handler, and reports the
+ * outcome. It holds one event at a time, so waiting events never use up deliveries. Runs on a
+ * single thread.
  */
-final class GroupConsumer {
-    private static final System.Logger LOG = System.getLogger("io.sierra.client");
-
-    /** The read timeout, after which the node is considered dead. All commands can be retried. */
-    private static final int READ_TIMEOUT_MILLIS = 5_000;
-
+final class GroupConsumer extends GroupMember {
     /** Idle time before contacting the leader, because a partitioned node just appears idle. */
     private static final long PROBE_AFTER_NANOS = 10_000_000_000L;
-
-    private static final long PAUSE_MILLIS = 200;
-
-    /** Calls the application's handler. */
-    @FunctionalInterface
-    public interface EventProcessor {
-        /** Handles an event, and returns the encoded commands that store its result, if any. */
-        List<byte[]> resultOf(StoredEvent event) throws Exception;
-    }
 
     /** Reports the result of handling an event to the server. */
     @FunctionalInterface
@@ -45,14 +26,9 @@ final class GroupConsumer {
         void send(ConsumerConnection server) throws IOException;
     }
 
-    private final ClientContext context;
     private final ConsumerGroupSettings settings;
-    private final String name;
-    private final EventProcessor work;
-    private final CountDownLatch closing;
-    private final Consumer<State> onState;
-    private final Consumer<Error> onHandlerError;
     private final PendingEntryClaimer claimer = new PendingEntryClaimer();
+    private final TrimDetector trims;
 
     /** True once the group has existed. A group that an operator deletes is not recreated. */
     private boolean isCreated;
@@ -61,60 +37,20 @@ final class GroupConsumer {
     private @Nullable OutcomeReport unreported;
 
     GroupConsumer(
-            ClientContext context,
-            ConsumerGroupSettings settings,
-            String name,
-            EventProcessor work,
-            CountDownLatch closing,
-            Consumer<State> onState,
-            Consumer<Error> onHandlerError) {
-        this.context = context;
+            ClientContext context, ConsumerGroupSettings settings, String name, Callbacks pool) {
+        super(context, name, pool);
         this.settings = settings;
-        this.name = name;
-        this.work = work;
-        this.closing = closing;
-        this.onState = onState;
-        this.onHandlerError = onHandlerError;
+        this.trims = new TrimDetector(settings);
     }
 
-    /** Consumes until closed, then tries each node once more to report the last outcome. */
-    void run() {
-        int node = context.firstNode();
-        int finalAttempts = 0;
-        while (!isClosed()
-                || (unreported != null
-                        && finalAttempts++ < context.dispatcher().addresses().size())) {
-            consumeFrom(context.node(++node));
-            try {
-                var unused = closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException e) {
-                closing.countDown(); // an interrupt stops the consumer
-            }
-        }
+    @Override
+    boolean hasUnreported() {
+        return unreported != null;
     }
 
-    private boolean isClosed() {
-        return closing.getCount() == 0;
-    }
-
-    private void consumeFrom(NodeAddress node) {
-        try {
-            OpenedConnection opened = context.connector().open(node);
-            try (RespConnection connection = opened.connection()) {
-                opened.socket().setSoTimeout(READ_TIMEOUT_MILLIS);
-                work(new ConsumerConnection(connection, settings, name));
-            }
-        } catch (IOException e) {
-            if (e instanceof NodeConnector.LoginRejectedException
-                    && context.connector().unreachable().isLoginRejected()) {
-                throw new RefusedException(String.valueOf(e.getMessage()));
-            }
-            LOG.log(Level.DEBUG, "{0} is lost: {1}", node, e.getMessage());
-            onState.accept(SubscriptionTask.waiting(node + ": " + e.getMessage()));
-        }
-    }
-
-    private void work(ConsumerConnection server) throws IOException {
+    @Override
+    void work(RespConnection connection) throws IOException {
+        ConsumerConnection server = new ConsumerConnection(connection, settings, name);
         if (!isCreated) {
             server.create();
             isCreated = true;
@@ -122,7 +58,7 @@ final class GroupConsumer {
         reportOutcome(server);
         PendingEntry entry =
                 server.pendingForSelf(); // delivered earlier, but the reply may have been lost
-        onState.accept(SubscriptionTask.RUNNING);
+        pool.onState().accept(SubscriptionTask.RUNNING);
         long lastEventNanos = System.nanoTime();
         while (!isClosed()) {
             if (entry != null) {
@@ -143,7 +79,18 @@ final class GroupConsumer {
 
     private @Nullable PendingEntry take(ConsumerConnection server) throws IOException {
         PendingEntry claimed = claimer.claim(server);
-        return claimed == null ? server.readNew(claimer.millisUntilScan()) : claimed;
+        if (claimed != null || stopsAt(trims.findBeforeNextEvent(server))) {
+            return claimed;
+        }
+        return server.readNew(claimer.millisUntilScan());
+    }
+
+    /** Closes the workers if there is a gap, and returns true in that case. */
+    private boolean stopsAt(@Nullable ExpiredEventsException gap) {
+        if (gap != null) {
+            pool.onFailure().accept(gap);
+        }
+        return gap != null;
     }
 
     private void reportOutcome(ConsumerConnection server) throws IOException {
@@ -165,19 +112,17 @@ final class GroupConsumer {
         }
         StoredEvent event = server.read(entry);
         if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
+            var unused = stopsAt(trims.findAt(entry, server));
             return redelivery(entry);
         }
         List<byte[]> result;
         try {
-            result = work.resultOf(event);
+            result = pool.work().resultOf(event);
         } catch (Exception e) {
-            if (e instanceof InterruptedException) {
-                Thread.currentThread().interrupt();
-                closing.countDown();
-            }
+            stopIfInterrupted(e);
             return failure(entry, e);
         } catch (Error e) {
-            onHandlerError.accept(e); // closes this consumer, which then leaves the group
+            pool.onFailure().accept(e); // closes this consumer, which then leaves the group
             return redelivery(entry);
         }
         return result.isEmpty()

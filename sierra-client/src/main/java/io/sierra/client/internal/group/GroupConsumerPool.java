@@ -2,17 +2,12 @@ package io.sierra.client.internal.group;
 
 import io.sierra.client.Appended;
 import io.sierra.client.Positions;
-import io.sierra.client.RefusedException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.DaemonThreads;
-import io.sierra.client.internal.connection.RemoteCall;
-import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionTask;
-import io.sierra.client.resp.RespReader;
-import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +29,8 @@ public final class GroupConsumerPool extends SubscriptionTask {
 
     private final ClientContext context;
     private final ConsumerGroupSettings settings;
-    private final GroupConsumer.EventProcessor work;
+    private final ConsumerGroup group;
+    private final EventProcessor work;
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** The states of the running consumers, by name. */
@@ -43,18 +39,30 @@ public final class GroupConsumerPool extends SubscriptionTask {
     /** Completes with the first failure that stops a consumer. */
     private final CompletableFuture<RuntimeException> failure = new CompletableFuture<>();
 
+    /** Calls the application's handler. */
+    @FunctionalInterface
+    public interface EventProcessor {
+        /**
+         * Handles an event. For a group of one stream, returns the encoded commands that store the
+         * result together with the acknowledgement, if any.
+         */
+        List<byte[]> resultOf(StoredEvent event) throws Exception;
+    }
+
     public GroupConsumerPool(
-            ClientContext context,
-            ConsumerGroupSettings settings,
-            GroupConsumer.EventProcessor work) {
+            ClientContext context, ConsumerGroupSettings settings, EventProcessor work) {
         this.context = context;
         this.settings = settings;
+        this.group =
+                settings.usesFeed()
+                        ? new FeedGroup(context, settings)
+                        : new StreamGroup(context, settings);
         this.work = work;
     }
 
     public GroupConsumerPool begin() {
         if (settings.isFromLatest) {
-            createNow();
+            group.createNow();
         }
         context.subscriptions().add(this);
         String client =
@@ -70,32 +78,12 @@ public final class GroupConsumerPool extends SubscriptionTask {
         return this;
     }
 
-    /** Creates the group synchronously, so that it receives the caller's next append. */
-    private void createNow() {
-        try {
-            var unused = send(settings.createCommand());
-        } catch (RefusedException e) {
-            if (!e.code().equals("BUSYGROUP")) {
-                throw e;
-            }
-        }
-    }
-
-    /** Sends an idempotent command and waits for the reply. */
-    private RespValue send(List<Object> words) {
-        return context.dispatcher().call(RemoteCall.of(words, RemoteCall.READ, RespReader::read));
-    }
-
     private void run(String name) {
         try {
-            new GroupConsumer(
-                            context,
-                            settings,
+            group.newMember(
                             name,
-                            work,
-                            closing,
-                            state -> states.put(name, state),
-                            this::fail)
+                            new GroupMember.Callbacks(
+                                    work, closing, state -> states.put(name, state), this::fail))
                     .run();
         } catch (RuntimeException | Error e) {
             fail(e);
@@ -151,39 +139,14 @@ public final class GroupConsumerPool extends SubscriptionTask {
         }
     }
 
-    /** Returns true if the event was delivered and has been acknowledged or parked. */
     private boolean isPast(Appended appended) {
-        if (!appended.stream().equals(settings.stream)) {
-            return true;
-        }
         try {
-            UUID last = appended.ids().get(appended.ids().size() - 1);
-            Optional<StoredEvent> event = new EventLookup(context.dispatcher()).find(last);
-            if (event.isEmpty() || lastDeliveredVersion() < appended.lastVersion()) {
-                return false;
-            }
-            String id = event.get().timestampMillis() + "-" + appended.lastVersion();
-            return PendingEntry.listOf(
-                            send(List.of("XPENDING", settings.stream, settings.group, id, id, 1)))
-                    .stream()
-                    .allMatch(PendingEntry::isParked);
+            return group.isPast(appended);
         } catch (UnavailableException e) {
             return false;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** Returns the version of the last event delivered to the group, or -1. */
-    private long lastDeliveredVersion() throws IOException {
-        for (RespValue group :
-                PendingEntry.elementsOf(send(List.of("XINFO", "GROUPS", settings.stream)))) {
-            String id = group.asDictionary().text("last-delivered-id");
-            if (group.asDictionary().text("name").equals(settings.group) && !id.equals("0-0")) {
-                return PendingEntry.versionOf(id);
-            }
-        }
-        return -1;
     }
 
     @Override

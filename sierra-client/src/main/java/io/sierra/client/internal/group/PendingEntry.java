@@ -31,6 +31,11 @@ record PendingEntry(String id, long deliveries) {
         return Long.parseLong(id.substring(id.indexOf('-') + 1));
     }
 
+    /** Returns the version that follows a group's last delivered id, which is 0-0 at the start. */
+    static long versionAfter(String id) {
+        return id.equals("0-0") ? 0 : versionOf(id) + 1;
+    }
+
     /** Returns true if the entry is parked: XNACK FATAL set its delivery count to the maximum. */
     boolean isParked() {
         return deliveries == Long.MAX_VALUE;

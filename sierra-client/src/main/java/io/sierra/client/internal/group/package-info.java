@@ -1,7 +1,7 @@
 /**
- * Implements the client's {@code Workers}: members of a Redis-style consumer group ({@code
- * XREADGROUP}) that share the events of one stream, acknowledge them, and take over the events of
- * dead members. Start with {@code GroupConsumer}.
+ * Implements the client's {@code Workers}: members of a consumer group that share the partitions of
+ * the feed ({@code EFEED GROUP}), or the events of one stream ({@code XREADGROUP}). Start with
+ * {@code GroupConsumerPool}.
  */
 @NullMarked
 package io.sierra.client.internal.group;

@@ -24,6 +24,40 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class FeedClusterTest {
     @Test
+    void completePoll_failsOnEachNode_withOrWithoutAReplica(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 5, 3)) {
+            cluster.startAll();
+            try (FeedClient client = new FeedClient(cluster.connect(0))) {
+                for (String stream : List.of("other{a}", "order-1{a}", "cart-1{a}", "order-2{a}")) {
+                    client.append(stream, "E");
+                }
+                for (String stream : List.of("other{a}", "cart-1{a}")) {
+                    RealCluster.awaitValue(
+                            "the trim succeeds",
+                            () -> !client.call("ETRIM", stream, "ALL").isError(),
+                            true);
+                }
+            }
+            for (int node = 0; node < 5; node++) {
+                try (FeedClient client = new FeedClient(cluster.connect(node))) {
+                    assertThat(client.drain("", "COMPLETE", "STREAMPREFIX", "order-").streams())
+                            .containsExactly("order-1{a}", "order-2{a}");
+                    Object[] poll =
+                            new GroupConsumer("a").command("COMPLETE", "STREAMPREFIX", "cart-");
+                    RealCluster.awaitValue(
+                            "the poll fails",
+                            () ->
+                                    client.call(poll)
+                                            .text()
+                                            .startsWith("EXPIRED events of stream 'cart-1{a}'"),
+                            true);
+                }
+            }
+        }
+    }
+
+    @Test
     void groupConsumer_movesBetweenNodes_withItsPartitionsAndItsAck(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 4, 3)) {
