@@ -47,7 +47,7 @@ public record RestartReadiness(Answer answer, String reason) {
         if (decided != null) {
             return decided;
         }
-        String obstacle = obstacleSeenBy(status);
+        String obstacle = obstacleSeenBy(status, problems);
         if (!obstacle.isEmpty()) {
             return new RestartReadiness(Answer.WAIT, obstacle);
         }
@@ -89,13 +89,17 @@ public record RestartReadiness(Answer answer, String reason) {
         }
         Map<Integer, ClusterStatus> answers = new HashMap<>();
         now.forEach(answer -> answers.put(answer.nodeIndex(), answer));
+        String ownObstacle = obstacleSeenBy(firstReport, problems);
+        if (!ownObstacle.isEmpty()) {
+            return new RestartReadiness(Answer.WAIT, ownObstacle);
+        }
         Set<Integer> voters = new TreeSet<>();
         firstReport.partitions().forEach(partition -> voters.addAll(partition.voters()));
         Set<Integer> up = new ClusterHealth(firstReport).nodesUp();
         for (int node : voters) {
             ClusterStatus answer = answers.get(node);
             if (answer != null) {
-                String obstacle = obstacleSeenBy(answer);
+                String obstacle = obstacleSeenBy(answer, problems);
                 if (!obstacle.isEmpty()) {
                     return new RestartReadiness(Answer.WAIT, obstacle);
                 }
@@ -156,7 +160,7 @@ public record RestartReadiness(Answer answer, String reason) {
                 : null;
     }
 
-    private static String obstacleSeenBy(ClusterStatus answer) {
+    private static String obstacleSeenBy(ClusterStatus answer, ReplicaProblems problems) {
         ClusterHealth health = new ClusterHealth(answer);
         if (!health.isServing()) {
             return "partition %d has no leader".formatted(health.withoutLeader().getFirst().id());
@@ -164,6 +168,14 @@ public record RestartReadiness(Answer answer, String reason) {
         if (!answer.conflicts().isEmpty()) {
             return "node %d has events that conflict with the other replicas"
                     .formatted(answer.nodeIndex());
+        }
+        for (Partition partition : answer.partitions()) {
+            // A node learns the leader first. An offline replica may have lost its configuration.
+            if (partition.voters().isEmpty()
+                    && !problems.isOffline(answer.nodeIndex(), partition.id())) {
+                return "node %d does not know the replicas of partition %d yet"
+                        .formatted(answer.nodeIndex(), partition.id());
+            }
         }
         List<Partition> critical = health.withoutSpareNode();
         if (critical.isEmpty()) {

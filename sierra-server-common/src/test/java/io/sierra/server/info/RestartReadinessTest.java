@@ -68,6 +68,19 @@ final class RestartReadinessTest {
         assertThat(next()).isEqualTo("restart: wait, the cluster has not formed yet");
     }
 
+    /** While a cluster forms, a node can hear a leader before it has any log entry. */
+    @Test
+    void nodeThatKnowsNoVoters_preventsARestart() {
+        cluster.voters = List.of();
+        String expected = "restart: wait, node 0 does not know the replicas of partition 0 yet";
+        assertThat(RestartReadiness.seenBy(cluster.status(), ReplicaProblems.NONE))
+                .hasToString(expected);
+        assertThat(next()).isEqualTo(expected);
+
+        cluster.leaders = List.of(-1);
+        assertThat(next()).isEqualTo("restart: wait, partition 0 has no leader");
+    }
+
     /** The stopped node's partitions already have new leaders. */
     @Test
     void nodeDownOrUnableToWrite_preventsTheNextRestart() {

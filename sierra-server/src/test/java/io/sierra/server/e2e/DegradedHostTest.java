@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -72,38 +73,52 @@ final class DegradedHostTest {
         launch(index).shell("! dd if=/dev/zero of=/proc/$0/fd/1 bs=1 oflag=nonblock");
     }
 
+    private CommandLineResult status(int index, int waitSeconds) {
+        return CommandLineResult.of(
+                directory,
+                "cluster",
+                "status",
+                "--wait",
+                Integer.toString(waitSeconds),
+                "--address",
+                "127.0.0.1:" + (firstPort + index));
+    }
+
     private void awaitHealthy() {
-        CommandLineResult status =
-                CommandLineResult.of(
-                        directory,
-                        "cluster",
-                        "status",
-                        "--wait",
-                        "120",
-                        "--address",
-                        "127.0.0.1:" + firstPort);
+        CommandLineResult status = status(0, 120);
         assertThat(status.exitCode()).as("%s", status).isZero();
     }
 
-    /** Returns true if a node acknowledges appends to 64 streams, which fill a segment. */
-    private boolean acknowledges(int index) {
+    /** Appends to 64 streams, which fill a segment. Returns the first error, or "none". */
+    private String firstAppendError(int index) {
         try (RespClient client =
                 new RespClient(
                         new InetSocketAddress(
                                 InetAddress.getLoopbackAddress(), firstPort + index))) {
             for (int i = 0; i < 64; i++) {
-                if (client.call("EAPPEND", "order-" + i, "E", "x".repeat(8_000)).startsWith("-")) {
-                    return false;
+                String reply = client.call("EAPPEND", "order-" + i, "E", "x".repeat(8_000));
+                if (reply.startsWith("-")) {
+                    return reply;
                 }
             }
-            return true;
-        } catch (IOException _) {
-            return false;
+            return "none";
+        } catch (IOException e) {
+            return e.toString();
         }
     }
 
     private void awaitAppends(int index) throws Exception {
-        RealCluster.await("node " + index + " acknowledges appends", () -> acknowledges(index));
+        try {
+            RealCluster.awaitValue(
+                    "the error of node " + index, () -> firstAppendError(index), "none");
+        } catch (AssertionError e) {
+            List<Integer> running =
+                    nodes.keySet().stream().filter(it -> node(it).isAlive()).toList();
+            throw new AssertionError(
+                    "%s; the nodes %s are running; %s"
+                            .formatted(e.getMessage(), running, status(index, 0)),
+                    e);
+        }
     }
 
     @Test
