@@ -166,12 +166,14 @@ final class ClusterFaultScenarios {
     private static void suspend(
             ClusterUnderTest cluster, ClusterNode node, long millis, SplittableRandom random)
             throws IOException, InterruptedException {
+        cluster.awaitMembers(); // so that the other nodes can acknowledge events without this one
         CountDownLatch isAboutToResume = new CountDownLatch(1);
         for (LatestRead read : LatestRead.values()) {
             FailoverClient client = cluster.newClient(node, READ_TIMEOUT_MILLIS);
             var _ = client.callWithRetry(List.of("ECHO", "connected"));
             ClusterReader reader = cluster.newReader(client);
             int partition = random.nextInt(StoreLayout.SMALL.partitions());
+            var _ = cluster.awaitShared(partition); // the writers stop soon after the fault
             cluster.addLoad(_ -> {
                 try (client) {
                     isAboutToResume.await();
