@@ -46,20 +46,15 @@ from sierradb import (
 BALANCES_VERSION = 1
 
 # Raise this version whenever `evolve` changes.
-SNAPSHOTS = Snapshots(every=1000, version=1)
+SNAPSHOTS = Snapshots(name="account", every=1000, version=1)
 
-BALANCE_EVENTS = Filter(prefixes=["account:"], version=BALANCES_VERSION)
-ACCOUNTS = Filter(prefixes=["account:"])
 SIGNS = {"Deposited": 1, "Withdrawn": -1}
+BALANCE_EVENTS = Filter(prefixes=["account:"], names=list(SIGNS), version=BALANCES_VERSION)
+ACCOUNTS = Filter(prefixes=["account:"])
 
 DATABASE_URL = os.environ.get("DATABASE_URL", "")
 
-# Runs only while the table balances is missing. A checkpoint table that is lost later must not be created again,
-# because the read model would then add every amount a second time.
-MIGRATION = (
-    "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)",
-    "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)",
-)
+CREATE_BALANCES = "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)"
 SELECT_BALANCES = "SELECT account, balance FROM balances"
 ADD_TO_BALANCE = """
     INSERT INTO balances VALUES (%s, %s)
@@ -96,7 +91,7 @@ def evolve(account: Account, event: Event) -> Account:
 
 
 async def book(tx: AsyncTransaction, stream: str, name: str, transfer: Transfer, if_match: str | None) -> int:
-    account = await tx.fold(stream, Account(), evolve, snapshots=SNAPSHOTS)
+    account = await tx.fold(stream, Account, evolve, snapshots=SNAPSHOTS)
     if if_match not in (None, account.etag):
         raise HTTPException(412, "the account has changed")
     balance = account.balance + SIGNS[name] * transfer.amount
@@ -127,7 +122,7 @@ async def post_transfer(
 
 @app.get("/accounts/{account}")
 async def get_account(account: AccountId) -> JSONResponse:
-    state = await store.fold(stream_of(account), Account(), evolve, snapshots=SNAPSHOTS)
+    state = await store.fold(stream_of(account), Account, evolve, snapshots=SNAPSHOTS)
     return JSONResponse({"balance": state.balance}, headers={"ETag": state.etag})
 
 
@@ -173,11 +168,7 @@ async def notify(event: Event) -> None:
 async def open_sqlite() -> AsyncIterator[object]:
     """Requests can share this connection with the read model, because its handler never suspends."""
     with TemporaryDirectory() as directory, closing(sqlite3.connect(DATABASE_URL or f"{directory}/balances.db")) as db:
-        with db:
-            db.execute("BEGIN IMMEDIATE")  # instances can start together
-            if not db.execute("SELECT 1 FROM sqlite_master WHERE name = 'balances'").fetchall():
-                for statement in MIGRATION:
-                    db.execute(statement)
+        db.execute(CREATE_BALANCES)
         yield db
 
 
@@ -192,10 +183,7 @@ async def open_postgres() -> AsyncIterator[object]:
     async with AsyncConnectionPool(DATABASE_URL, kwargs=settings, open=False, timeout=10, reconnect_timeout=5) as pool:
         async with pool.connection() as db:
             await db.execute("SELECT pg_advisory_xact_lock(hashtext('balances'))")  # instances can start together
-            cursor = await db.execute("SELECT 1 WHERE to_regclass('balances') IS NOT NULL")
-            if not await cursor.fetchall():
-                for statement in MIGRATION:
-                    await db.execute(statement)
+            await db.execute(CREATE_BALANCES)
         yield pool
 
 
@@ -222,11 +210,11 @@ async def main() -> None:
     database = open_postgres() if DATABASE_URL.startswith(("postgres://", "postgresql://")) else open_sqlite()
     async with database as app.state.db, store:
         if sys.argv[1:] == ["reset"]:
-            await store.reset("balances", app.state.db, clear_balances)
+            await store.reset("balances", app.state.db, clear_balances, tables=["balances"], filter=BALANCE_EVENTS)
             return
         await asyncio.gather(
             serve(),
-            store.project("balances", app.state.db, add_to_balance, BALANCE_EVENTS, create_table=False),
+            store.project("balances", app.state.db, add_to_balance, BALANCE_EVENTS, tables=["balances"]),
             store.work("notifications", handler=notify, filter=ACCOUNTS, concurrency=16, timeout=60),
         )
 

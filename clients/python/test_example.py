@@ -41,7 +41,7 @@ def test_stale_etag_is_rejected():
 
 
 def test_long_account_has_a_snapshot_until_its_erasure(store, monkeypatch):
-    monkeypatch.setattr(example, "SNAPSHOTS", example.Snapshots(every=2))
+    monkeypatch.setattr(example, "SNAPSHOTS", example.Snapshots(name="account", every=2))
     assert [book("Deposited", 1) for _ in range(4)] == [1, 2, 3, 4]
     assert [event.data["balance"] for event in asyncio.run(store.read(ADA + "~"))] == [2]
     asyncio.run(store.erase(ADA))
@@ -52,7 +52,7 @@ def test_read_model_adds_each_event(store):
     book("Deposited", 100)
     book("Withdrawn", 30)
     with closing(sqlite3.connect(":memory:")) as db:
-        db.execute(example.MIGRATION[0])
+        db.execute(example.CREATE_BALANCES)
         for event in asyncio.run(store.read(ADA)):
             asyncio.run(example.add_to_balance(db, event))
         assert db.execute(example.SELECT_BALANCES).fetchall() == [("ada", 70)]

@@ -34,8 +34,8 @@ with Store.connect("redis://127.0.0.1:9090") as store, suppress(KeyboardInterrup
     db = sqlite3.connect(":memory:")
     db.execute("CREATE TABLE orders (stream TEXT PRIMARY KEY, status TEXT)")
     changes = Filter(prefixes=["order-"], names=["OrderPlaced", "OrderPaid"])
-    store.project("orders", db, handler=set_status, filter=changes, until_caught_up=True)
+    store.project("orders", db, handler=set_status, filter=changes, tables=["orders"], until_caught_up=True)
     print(dict(db.execute("SELECT stream, status FROM orders ORDER BY stream")))
 
     # Work: handle each payment at least once, until you press Ctrl-C.
-    store.work("emails", handler=send_email, filter=Filter(names=["OrderPaid"]))
+    store.work("emails", handler=send_email, filter=Filter(prefixes=["order-"], names=["OrderPaid"]))

@@ -35,7 +35,7 @@ def pay(tx: Transaction, order: str) -> str:
 
 def handle_payment(number: str, request_id: str) -> None:
     key = "request:{" + number + "}:" + request_id
-    outcome = store.execute(lambda tx: pay(tx, stream_of(number)), key=key)
+    outcome = store.execute(lambda tx: pay(tx, stream_of(number)), key=key, fingerprint=f"pay {number}")
     print(outcome.result)
 
 
@@ -47,7 +47,7 @@ def list_orders() -> None:
     db = sqlite3.connect("orders.db")
     db.execute("CREATE TABLE IF NOT EXISTS orders (stream TEXT PRIMARY KEY, status TEXT)")
     changes = Filter(prefixes=["order-"], names=["OrderPlaced", "OrderPaid", "OrderExpired"])
-    store.project("orders", db, handler=set_status, filter=changes, until_caught_up=True)
+    store.project("orders", db, handler=set_status, filter=changes, tables=["orders"], until_caught_up=True)
     for stream, status in db.execute("SELECT stream, status FROM orders ORDER BY stream"):
         print(stream, status)
 
@@ -65,7 +65,8 @@ def run_worker() -> None:
     stop = threading.Event()
     signal.signal(signal.SIGINT, lambda *_: stop.set())
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
-    store.work("emails", handler=send_email, filter=Filter(names=["OrderPaid"]), max_deliveries=5, stop=stop)
+    payments = Filter(prefixes=["order-"], names=["OrderPaid"])
+    store.work("emails", handler=send_email, filter=payments, max_deliveries=5, stop=stop)
 
 
 if __name__ == "__main__":

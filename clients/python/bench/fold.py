@@ -24,7 +24,7 @@ def evolve(balance: int, event: Event) -> int:
 
 
 def decision(tx: Transaction, stream: str) -> None:
-    tx.fold(stream, 0, evolve, snapshots=Snapshots(every=EVERY))
+    tx.fold(stream, 0, evolve, snapshots=Snapshots(name="balance", every=EVERY))
     tx.append(stream, DEPOSIT)
 
 

@@ -6,10 +6,11 @@ from contextlib import closing
 
 import psycopg
 import pytest
-from sierradb import NewEvent
+from sierradb import Filter, NewEvent
 
 BOOKED = NewEvent("Booked")
 CREATE = "CREATE TABLE bookings (version INTEGER)"
+TABLES = ["bookings"]
 MODES = {
     "sqlite": {},
     "sqlite-threads": {"check_same_thread": False, "isolation_level": None},
@@ -22,6 +23,10 @@ if sys.version_info >= (3, 12):
 only_sqlite = pytest.mark.parametrize("open_db", ["sqlite"], indirect=True)
 only_postgres = pytest.mark.parametrize("open_db", ["postgres"], indirect=True)
 both_databases = pytest.mark.parametrize("open_db", ["sqlite", "postgres"], indirect=True)
+
+
+def booked(stream, version=0):
+    return Filter(prefixes=[stream], names=["Booked"], version=version)
 
 
 def insert(db, event):
@@ -46,7 +51,7 @@ def run_sql(open_db, statement):
 
 
 def stored_token(open_db):
-    (token,) = run_sql(open_db, "SELECT token FROM sierradb_read_models")
+    (token,) = run_sql(open_db, "SELECT token FROM sierradb_read_models WHERE name = 'bookings'")
     return token
 
 

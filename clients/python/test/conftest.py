@@ -9,9 +9,9 @@ from uuid import uuid4
 import psycopg
 import pytest
 import redis
-from bookings import BOOKED, CREATE, MODES, insert
+from bookings import BOOKED, CREATE, MODES, TABLES, booked, insert
 from fake_server import FakeServer
-from sierradb import AsyncStore, Filter, Store
+from sierradb import AsyncStore, Store
 
 
 class Awaited:
@@ -117,23 +117,22 @@ def store(url):
 
 @pytest.fixture
 def outcome(store, stream):
-    return store.execute(lambda tx: tx.append(stream, BOOKED, BOOKED), key=stream + "request")
+    return store.execute(lambda tx: tx.append(stream, BOOKED, BOOKED), key=stream + "request", fingerprint="book")
 
 
 @pytest.fixture
 def catch_up(store, stream, outcome):
-    return partial(store.project, "bookings", filter=Filter(prefixes=[stream]), until_caught_up=True)
+    return partial(store.project, "bookings", filter=booked(stream), tables=TABLES, until_caught_up=True)
 
 
 @pytest.fixture
 def start(store, stream, outcome, open_db, monkeypatch):
     """Starts an instance of the read model in a thread, and returns its future."""
-    monkeypatch.setattr("sierradb._feed.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
     with ThreadPoolExecutor(8) as threads:
 
-        def start(db=open_db, handler=insert, *, name="bookings", version=0, **options):
-            selection = Filter(prefixes=[stream], version=version)
-            return threads.submit(store.project, name, db, handler, selection, **options)
+        def start(db=open_db, handler=insert, *, name="bookings", version=0, tables=TABLES, **options):
+            return threads.submit(store.project, name, db, handler, booked(stream, version), tables=tables, **options)
 
         yield start
         store.close()

@@ -61,7 +61,7 @@ def run(store: sierradb.Store, words: list[str], say: Say, stop: threading.Event
                 if stop.wait(0.1):
                     break
         case ["follow", token, prefix]:
-            for page in store.follow(token, sierradb.Filter(prefixes=[prefix]), stop=stop):
+            for page in store.follow(token, sierradb.Filter(prefixes=[prefix]), allow_expired=True, stop=stop):
                 for event in page.events:
                     say(f"event {event.stream} {event.version}")
                 if page.expired:

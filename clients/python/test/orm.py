@@ -6,8 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import sqlalchemy
+from bookings import booked
 from psycopg.conninfo import conninfo_to_dict
-from sierradb import AsyncStore, Filter, Store
+from sierradb import AsyncStore, Store
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, sessionmaker
 
@@ -74,9 +75,9 @@ class Application(ExitStack):
 
     def start(self, db, handler=add, *, name="bookings", version=0, is_native=False, **options):
         """Returns the future of an instance. Unless the handler is native, it receives a blocking session."""
-        selection = Filter(prefixes=[self._stream], version=version)
+        options.setdefault("tables", ["bookings", "totals"])
         handler = handler if is_native else self._adapted(handler)
-        return self._start(self.store.project, name, db, handler, selection, **options)
+        return self._start(self.store.project, name, db, handler, booked(self._stream, version), **options)
 
     def catch_up(self, db, handler=add, **options):
         self.start(db, handler, until_caught_up=True, **options).result(60)

@@ -1,7 +1,6 @@
-"""The checkpoint table, its schema, `reset` and filter versions."""
+"""The checkpoint, `reset` and filter versions."""
 
 import asyncio
-import logging
 import sqlite3
 import threading
 import time
@@ -11,6 +10,8 @@ import psycopg
 import pytest
 from bookings import (
     CREATE,
+    TABLES,
+    booked,
     bookings,
     both_databases,
     clear,
@@ -28,52 +29,15 @@ from sierradb import (
     DivergedError,
     Filter,
     ProjectionError,
-    ReadModelTimeoutError,
     RetryTimeoutError,
     SierraError,
     SupersededError,
 )
 
-CREATE_CHECKPOINTS = "CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
-
 
 @pytest.fixture
 def version(stream):
-    return lambda number: Filter(prefixes=[stream], version=number)
-
-
-@both_databases
-def test_running_instance_never_creates_the_table_again(store, start, outcome, open_db):
-    instance = start()
-    store.wait_for("bookings", open_db, outcome, timeout=60)
-    run_sql(open_db, "DROP TABLE sierradb_read_models")
-    with pytest.raises(ProjectionError, match="migration tool"):
-        instance.result(60)
-    with pytest.raises(ReadModelTimeoutError, match="no read model"):
-        store.wait_for("bookings", open_db, outcome, timeout=0)
-    assert bookings(open_db) == [0, 1]
-
-
-@both_databases
-def test_creating_the_table_can_be_forbidden(catch_up, open_db, db, caplog):
-    caplog.set_level(logging.INFO, "sierradb")
-    with pytest.raises(ProjectionError, match="create_table is False"):
-        catch_up(db, insert, create_table=False)
-    run_sql(open_db, CREATE_CHECKPOINTS)
-    for _ in range(2):
-        catch_up(db, insert, create_table=False)
-    assert bookings(open_db) == [0, 1]
-    assert caplog.messages == ["the read model 'bookings' starts from the first event"]
-
-
-@both_databases
-def test_deleted_row_rebuilds_the_read_model(store, start, outcome, open_db, caplog):
-    start()
-    store.wait_for("bookings", open_db, outcome, timeout=60)
-    run_sql(open_db, "DELETE FROM sierradb_read_models")
-    store.wait_for("bookings", open_db, outcome, timeout=60)
-    assert bookings(open_db) == [0, 0, 1, 1]
-    assert "starts from the first event" in caplog.text
+    return partial(booked, stream)
 
 
 @only_postgres
@@ -93,44 +57,6 @@ def test_search_path_of_a_handler_neither_hides_the_table_nor_leaks(store, catch
     assert bookings(open_db) == [0, 1, 2, 3]
     store.reset("bookings", db, partial(in_tenant, clear))
     assert db.execute("SELECT count(*) FROM bookings").fetchone() == {"count": 0}
-
-
-@only_postgres
-def test_schema_separates_read_models_of_one_name(store, catch_up, outcome, tenant, open_db, db, caplog):
-    name, quoted = tenant
-    catch_up(db, insert)
-    with pytest.raises(ReadModelTimeoutError):
-        store.wait_for("bookings", db, outcome, timeout=0, schema=name)
-    catch_up(db, insert, schema=name)
-    store.wait_for("bookings", db, outcome, timeout=60, schema=name)
-    assert bookings(open_db) == [0, 0, 1, 1]
-    store.reset("bookings", db, clear, schema=name)
-    assert run_sql(open_db, f"SELECT token FROM {quoted}.sierradb_read_models") == [""]
-    assert stored_token(open_db)
-    assert not caplog.messages
-
-
-@only_postgres
-def test_table_outside_the_current_schema_is_used_with_a_warning(catch_up, tenant, open_db, db, caplog):
-    catch_up(db, insert)
-    db.execute("SELECT set_config('search_path', $1 || ',' || current_schema(), false)", [tenant[1]])
-    db.commit()
-    catch_up(db, insert)
-    assert bookings(open_db) == [0, 1]
-    assert "pass schema" in caplog.text
-
-
-@only_sqlite
-def test_schema_is_an_attached_database_of_sqlite(store, catch_up, outcome, db):
-    db.execute("ATTACH ':memory:' AS größe")
-    catch_up(db, insert, schema="größe")
-    store.wait_for("bookings", db, outcome, timeout=0, schema="größe")
-    assert db.execute("SELECT name FROM main.sqlite_master").fetchall() == [("bookings",)]
-    with pytest.raises(sqlite3.OperationalError, match="unknown database"):
-        catch_up(db, insert, schema="missing")
-    for schema in ("", 7):
-        with pytest.raises(ValueError, match="schema must be"):
-            catch_up(db, insert, schema=schema)
 
 
 def test_reset_rebuilds_while_instances_run(store, start, outcome, book, open_db, db):
@@ -153,7 +79,7 @@ def test_reset_keeps_the_version_and_allows_another_filter(
     assert (bookings(open_db), stored_token(open_db)) == ([], ".2")
     with pytest.raises(SupersededError):
         catch_up(open_db, insert, filter=version(1))
-    catch_up(open_db, insert, filter=Filter(prefixes=[stream], names=["Booked"], version=2))
+    catch_up(open_db, insert, filter=Filter(prefixes=[stream], names=["Booked", "Canceled"], version=2))
     assert bookings(open_db) == [0, 1]
 
 
@@ -167,7 +93,7 @@ def test_reset_can_replace_tables(store, catch_up, open_db, db):
 
 @both_databases
 def test_failed_reset_changes_nothing(store, catch_up, open_db, db):
-    with pytest.raises(ProjectionError, match="does not exist"):
+    with pytest.raises(ProjectionError, match="no checkpoint of that name"):
         store.reset("bookings", db, pytest.fail)
     catch_up(db, insert)
     token = stored_token(open_db)
@@ -195,14 +121,14 @@ def test_reset_of_a_locked_checkpoint_times_out(connect, url, catch_up, open_db,
 def test_errors_that_need_a_rebuild_name_reset(connect, server, store, stream, catch_up, open_db, db):
     advice = "Call reset, or rebuild the read model under a new name"
     catch_up(db, insert)
-    with pytest.raises(SierraError, match=advice):
-        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"]))
+    with pytest.raises(SierraError, match="call reset with the new filter"):
+        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked", "Canceled"]))
     server.script("EFEED", Error("DIVERGED the token is ahead"))
     with pytest.raises(DivergedError, match=advice):
-        connect(server.url).project("bookings", db, insert)
-    run_sql(open_db, "UPDATE sierradb_read_models SET token = 'incomplete.3'")
+        connect(server.url).project("bookings", db, insert, booked(stream), tables=TABLES)
+    run_sql(open_db, "UPDATE sierradb_read_models SET token = 'incomplete.3' WHERE name = 'bookings'")
     with pytest.raises(ProjectionError, match=advice):
-        catch_up(db, insert, filter=Filter(prefixes=[stream], version=4))
+        catch_up(db, insert, filter=booked(stream, 4))
     store.reset("bookings", db, clear)
     assert stored_token(open_db) == ".3"
 
@@ -221,20 +147,22 @@ def test_higher_version_is_stored_without_a_new_event(catch_up, version, open_db
 
 @only_sqlite
 def test_negative_version_is_rejected(catch_up, version, db):
-    with pytest.raises(SierraError, match="INVALIDARG"):
+    with pytest.raises(ValueError, match="must not be negative"):
         catch_up(db, insert, filter=version(-1))
 
 
 @only_sqlite
-def test_uncontested_new_version_holds_no_lock_while_other_tasks_run(url, version, outcome, open_db, db):
+def test_uncontested_new_version_holds_no_lock_while_other_tasks_run(url, version, catch_up, open_db, db):
     async def main():
         async with AsyncStore.connect(url) as store:
-            instance = asyncio.create_task(store.project("bookings", db, insert, version(1), until_caught_up=True))
+            project = store.project("bookings", db, insert, version(1), tables=TABLES, until_caught_up=True)
+            instance = asyncio.create_task(project)
             while not instance.done():
                 assert not db.in_transaction
                 await asyncio.sleep(0)
             await instance
 
+    catch_up(db, insert)
     asyncio.run(main())
     assert bookings(open_db) == [0, 1]
 

@@ -86,7 +86,7 @@ def test_expected_version(store, stream, count):
 def test_invalid_stream_ids(store, stream):
     assert code_of(store.append, stream, EVENT) == code_of(store.append, stream, EVENT, EVENT) == "INVALIDARG"
     assert code_of(store.read, stream) == code_of(store.erase, stream) == "INVALIDARG"
-    assert code_of(store.fold, stream, 0, max, snapshots=Snapshots()) == "INVALIDARG"
+    assert code_of(store.fold, stream, 0, max, snapshots=Snapshots(name="test")) == "INVALIDARG"
 
 
 def test_invalid_events(store, stream):
@@ -148,7 +148,7 @@ def test_decision_runs_again_after_a_change_of_any_stream_that_it_has_read(store
 def test_concurrent_decisions(store, stream):
     def count(tx):
         tx.append(stream, EVENT)
-        return tx.fold(stream, 0, lambda total, event: total + event.data, snapshots=Snapshots(every=5))
+        return tx.fold(stream, 0, lambda total, event: total + event.data, snapshots=Snapshots(name="test", every=5))
 
     with ThreadPoolExecutor(4) as threads:
         assert sorted(threads.map(lambda _: store.decide(count), range(24))) == list(range(24))
@@ -171,7 +171,9 @@ def test_receipts(store, stream):
 
 def test_erase_includes_the_snapshots(store, stream):
     def contents():
-        return store.fold(stream, [], lambda seen, event: [*seen, event.data], snapshots=Snapshots(every=2))
+        return store.fold(
+            stream, list, lambda seen, event: [*seen, event.data], snapshots=Snapshots(name="test", every=2)
+        )
 
     assert store.erase(stream) == 0
     store.append(stream, DUE, EVENT)
@@ -187,7 +189,10 @@ def test_snapshots_of_a_stream_without_a_tag_have_its_key(store):
     stream, seen = uuid4().hex, []
     store.append(stream, EVENT)
     for _ in range(2):
-        assert store.fold(stream, 0, lambda _, event: seen.append(event) or 1, snapshots=Snapshots(every=1)) == 1
+        assert (
+            store.fold(stream, 0, lambda _, event: seen.append(event) or 1, snapshots=Snapshots(name="test", every=1))
+            == 1
+        )
     assert len(seen) == 1
 
 
@@ -247,3 +252,56 @@ def test_invalid_deadlines(store, stream):
 def test_closed_store(store, stream):
     store.close()
     assert code_of(store.read, stream) == "CLOSED"
+
+
+def test_each_fold_starts_from_a_new_state(store, stream):
+    def collect(seen, event):
+        seen.append(event.data)
+        return seen
+
+    store.append(stream, EVENT)
+    calls = []
+    assert [store.fold(stream, lambda: calls.append(1) or [], collect) for _ in range(2)] == [[1], [1]]
+    assert len(calls) == 2
+    for fold in (
+        lambda: store.fold(stream, [], collect),
+        lambda: store.decide(lambda tx: tx.fold(stream, [], collect)),
+    ):
+        with pytest.raises(TypeError, match=r"pass list instead of list\(\)"):
+            fold()
+    for scalar in (0, 1.5, Decimal(1), "text", False, None):
+        assert store.fold(stream, scalar, lambda state, event: state) is scalar
+
+
+def test_state_does_not_depend_on_whether_a_snapshot_exists(store, stream):
+    def tag(tags, event) -> set[int]:
+        tags.add(event.data)
+        return tags
+
+    store.append(stream, *[NewEvent("Tagged", number) for number in (16, 8, 0)])
+    orders = [list(store.fold(stream, set, tag, snapshots=Snapshots(name="tags", every=n))) for n in (9, 2, 2)]
+    assert orders[0] == orders[1] == orders[2] != list(store.fold(stream, set, tag))
+
+
+def test_key_needs_a_fingerprint_but_an_older_receipt_has_none(store, stream):
+    with pytest.raises(TypeError, match="a key needs a fingerprint"):
+        store.execute(pytest.fail, key=stream)
+    store.append(stream, NewEvent("RequestCompleted", {"fingerprint": None, "result": 7, "versions": {}}))
+    assert store.execute(pytest.fail, key=stream, fingerprint="any") == Outcome(7, {}, repeated=True)
+
+
+def test_event_version_is_merged_into_the_metadata(store, stream):
+    def decision(tx):
+        tx.append(stream, EVENT, NewEvent("A", event_version=2), NewEvent("A", metadata=b"{}", event_version=3))
+        tx.append(stream, NewEvent("A", metadata={"event_version": "2"}, id=uuid4(), event_version=4))
+        tx.append(stream, NewEvent("A", metadata=b"\xff"), NewEvent("A", metadata={"event_version": "two"}))
+
+    store.execute(decision, metadata={"user": "ada"})
+    *events, invalid = store.read(stream)
+    assert [event.event_version for event in events] == [1, 2, 3, 4, 1]
+    assert [event.meta for event in events[:2]] == [{"user": "ada"}, {"user": "ada", "event_version": "2"}]
+    with pytest.raises(ValueError, match="invalid event_version"):
+        _ = invalid.event_version
+    for metadata, version in ((None, 0), (None, "2"), (b"\xff", 2), ([], 2)):
+        with pytest.raises((TypeError, ValueError), match="event_version"):
+            store.append(stream, NewEvent("A", metadata=metadata, event_version=version))

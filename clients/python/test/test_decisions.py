@@ -61,7 +61,7 @@ def test_read_waits_for_a_missing_last_event(store, server):
 
 def test_trim_between_pages_leaves_no_gap(store, server):
     server.script("ESCAN", scan(row(0), has_more=1, last_version=2), scan(row(2), first_version=2))
-    assert [event.version for event in store.read("cart")] == [2]
+    assert [event.version for event in store.read("cart", allow_trimmed=True)] == [2]
 
 
 def test_exception_of_a_decision_is_unchanged(store):
@@ -113,7 +113,7 @@ async def execute_async(server, decision, **options):
 def test_read_that_is_not_awaited_stores_no_receipt(server, decision):
     server.defaults["ESCAN"] = scan()
     with pytest.raises(TypeError, match="awaited"):
-        asyncio.run(execute_async(server, decision, key="request"))
+        asyncio.run(execute_async(server, decision, key="request", fingerprint="a"))
     assert not server.received("EAPPEND")
 
 

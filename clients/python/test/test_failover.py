@@ -8,11 +8,11 @@ from functools import partial
 
 import psycopg
 import pytest
-from bookings import CREATE, bookings, insert, only_postgres, run_sql, until
+from bookings import CREATE, TABLES, booked, bookings, insert, only_postgres, run_sql, until
 from proxy import Proxy
 from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg_pool import ConnectionPool
-from sierradb import Filter, ProjectionError, SierraError
+from sierradb import ProjectionError, SierraError
 
 pytestmark = [only_postgres, pytest.mark.usefixtures("open_db")]
 
@@ -28,7 +28,7 @@ def proxy(dsn):
 @pytest.fixture
 def project(connect, url, stream, outcome):
     """Catches up with each kind of store."""
-    return partial(connect(url).project, "bookings", filter=Filter(prefixes=[stream]), until_caught_up=True)
+    return partial(connect(url).project, "bookings", filter=booked(stream), tables=TABLES, until_caught_up=True)
 
 
 @pytest.fixture

@@ -1,11 +1,12 @@
 """`fold` and its snapshots, against the server at STORE_URL or a scripted server."""
 
 import asyncio
+import hashlib
+import json
 import random
 import threading
 import weakref
 from dataclasses import dataclass, field, replace
-from functools import partial
 from uuid import uuid4
 
 import pytest
@@ -14,7 +15,7 @@ from sierradb import AsyncStore, Filter, NewEvent, Snapshots, Store, TrimmedErro
 from sierradb._snapshots import SnapshotCache
 
 EVENT = NewEvent("Added", 1)
-EVERY_3 = Snapshots(every=3)
+EVERY_3 = Snapshots(name="log", every=3)
 
 
 @dataclass
@@ -45,7 +46,7 @@ def replay(events):
 def applied(store, stream, snapshots=EVERY_3):
     """Checks a fold against a replay, and returns the versions that `evolve` has seen."""
     evolve = Recorder()
-    assert store.fold(stream, Log(), evolve, snapshots=snapshots) == replay(store.read(stream))
+    assert store.fold(stream, Log, evolve, snapshots=snapshots) == replay(store.read(stream))
     return evolve.versions
 
 
@@ -95,7 +96,7 @@ def test_snapshot_replaces_the_events_that_it_covers(connect, url, stream, store
     assert applied(store, stream) == []
     store.append(stream, EVENT, EVENT)
     assert (applied(store, stream), len(stored())) == ([3, 4], 1)
-    assert applied(store, stream, Snapshots(every=3, version=2)) == [0, 1, 2, 3, 4]
+    assert applied(store, stream, Snapshots(name="log", every=3, version=2)) == [0, 1, 2, 3, 4]
     assert applied(store, stream) == [3, 4]
     assert applied(store, stream, None) == [0, 1, 2, 3, 4]
 
@@ -122,12 +123,12 @@ def test_fold_equals_a_full_replay(store, command, stream, stored, small_pages, 
             version = chance.randint(1, 3)
         else:
             command("ETRIM", stream, *(["ALL"] if action == "delete" else ["KEEP", chance.randint(0, 5)]))
-        snapshots = Snapshots(every=chance.randint(1, 4), version=version)
+        snapshots = Snapshots(name="log", every=chance.randint(1, 4), version=version)
         for allow in (False, True):
             evolve = Recorder()
             options = {"stream": stream, "allow_trimmed": allow}
             expected = outcome(lambda tx, o=options: replay(tx.read(**o)))
-            fold = {"initial": Log(), "evolve": evolve, "snapshots": snapshots, **options}
+            fold = {"initial": Log, "evolve": evolve, "snapshots": snapshots, **options}
             assert outcome(lambda tx, o=fold: tx.fold(**o)) == expected
             shortcuts += expected != "trimmed" and len(evolve.versions) < len(expected.entries)
     assert shortcuts > 10
@@ -142,7 +143,7 @@ def test_change_after_a_fold_is_a_conflict(store, command, stream, change, reads
     def decision(tx):
         if reads_first:
             tx.read(stream, last=1)
-        lengths.append(len(tx.fold(stream, Log(), Recorder(), snapshots=EVERY_3).entries))
+        lengths.append(len(tx.fold(stream, Log, Recorder(), snapshots=EVERY_3).entries))
         if len(lengths) == 1:
             store.append(stream, EVENT) if change == "append" else command("ETRIM", stream, "ALL")
         tx.append(stream, EVENT)
@@ -158,7 +159,7 @@ def test_fold_ends_at_the_version_that_the_decision_has_read(store, stream):
         tx.read(stream)
         store.append(stream, EVENT)
         applied(store, stream)  # stores a snapshot beyond the decision's version
-        return tx.fold(stream, Log(), Recorder(), snapshots=EVERY_3)
+        return tx.fold(stream, Log, Recorder(), snapshots=EVERY_3)
 
     assert len(store.decide(decision).entries) == 3
 
@@ -166,7 +167,7 @@ def test_fold_ends_at_the_version_that_the_decision_has_read(store, stream):
 def test_outcome_has_the_position_of_a_snapshot_without_a_tail(store, stream):
     store.append(stream, *[EVENT] * 3)
     applied(store, stream)
-    outcome = store.execute(lambda tx: tx.fold(stream, Log(), Recorder(), snapshots=EVERY_3))
+    outcome = store.execute(lambda tx: tx.fold(stream, Log, Recorder(), snapshots=EVERY_3))
     newest = store.read(stream)[-1]
     assert outcome.read_positions == {newest.partition: newest.sequence}
 
@@ -178,10 +179,10 @@ def test_trim_during_a_fold_leaves_no_hole(store, command, stream, small_pages, 
 
     store.append(stream, *[EVENT] * 5)
     evolve = trimming()
-    assert store.decide(lambda tx: tx.fold(stream, Log(), evolve, allow_trimmed=True)) == Log(remaining)
+    assert store.decide(lambda tx: tx.fold(stream, Log, evolve, allow_trimmed=True)) == Log(remaining)
     store.append(stream, *[EVENT] * 5)
     with pytest.raises(TrimmedError, match="during the fold"):
-        store.fold(stream, Log(), trimming(), allow_trimmed=True)
+        store.fold(stream, Log, trimming(), allow_trimmed=True)
 
 
 @pytest.mark.parametrize("appends", [False, True])
@@ -193,16 +194,16 @@ def test_erasure_during_a_fold_leaves_no_snapshot(store, stream, stored, small_p
 
     for count in (2, 5):  # with one page and with several
         store.append(stream, *[EVENT] * count)
-        store.fold(stream, Log(), Recorder(erase), snapshots=Snapshots(every=2))
+        store.fold(stream, Log, Recorder(erase), snapshots=Snapshots(name="log", every=2))
         assert stored() == []
 
 
 def test_no_snapshot_is_stored_if_a_restore_has_replaced_the_last_event(store, stream, stored, monkeypatch):
     create = SnapshotCache.__init__
 
-    def create_with_lost_head(cache, call, head, options):
+    def create_with_lost_head(cache, call, head, *options):
         head.events = [replace(head.events[0], id=uuid4())]
-        create(cache, call, head, options)
+        create(cache, call, head, *options)
 
     monkeypatch.setattr(SnapshotCache, "__init__", create_with_lost_head)
     store.append(stream, *[EVENT] * 3)
@@ -222,7 +223,7 @@ def test_removal_just_before_the_append_erases_the_snapshot(store, command, stre
 
     monkeypatch.setattr(SnapshotCache, "_is_intact", remove_after_check)
     store.append(stream, *[EVENT] * 3)
-    store.fold(stream, Log(), Recorder(), snapshots=EVERY_3)
+    store.fold(stream, Log, Recorder(), snapshots=EVERY_3)
     assert stored() == [None]
 
 
@@ -243,7 +244,7 @@ def test_canceled_fold_still_erases_its_snapshot(url, store, command, stream, st
     async def main():
         async with AsyncStore.connect(url) as async_store:
             with pytest.raises(asyncio.CancelledError):
-                await async_store.fold(stream, Log(), Recorder(), snapshots=EVERY_3)
+                await async_store.fold(stream, Log, Recorder(), snapshots=EVERY_3)
             await asyncio.wait(asyncio.all_tasks() - {asyncio.current_task()})
 
     monkeypatch.setattr(SnapshotCache, "_append", erase_and_cancel)
@@ -291,26 +292,30 @@ def test_foreign_and_unreadable_snapshots_are_ignored(store, command, stream, ke
     assert not caplog.records
 
 
-def test_different_folds_do_not_share_snapshots(store, stream):
-    def scaled(factor):
-        return lambda total, event: total + factor * event.data
-
-    def add(total, event, factor=1):
-        return total + factor * event.data
-
-    def subtract(total, event):
-        return total - event.data
+def test_folds_share_snapshots_only_by_name_and_initial_state(store, stream, stored):
+    def fold(name, initial, factor):
+        return store.fold(stream, initial, lambda total, _: total + factor, snapshots=Snapshots(name=name, every=3))
 
     store.append(stream, *[EVENT] * 3)
-    folds = [(0, add), (1, add), (0, subtract), (0, partial(add, factor=2)), (0, scaled(3)), (0, scaled(4))]
-    folds += [(0, lambda total, _: total + 5), (0, lambda total, _: total + 6)]
     for _ in range(2):
-        assert [store.fold(stream, *fold, snapshots=EVERY_3) for fold in folds] == [3, 4, -3, 6, 9, 12, 15, 18]
+        assert [fold("one", 0, 1), fold("one", 1, 1), fold("two", 0, 2)] == [3, 4, 6]
+    assert (fold("one", 0, 100), len(stored())) == (3, 3)
+
+
+def test_snapshot_has_the_shared_metadata_and_no_older_form_is_used(store, command, stream, key):
+    store.append(stream, *[EVENT] * 3)
+    position = {"last_version": 2, "last_event_id": str(store.read(stream)[-1].id)}
+    older = json.dumps({"fold": "python:0123456789abcdef", "fold_version": 1, **position})
+    command("EAPPEND", stream + "~", "Snapshot", "PAYLOAD", '{"entries":[]}', "METADATA", older, "PARTITION_KEY", key)
+    assert applied(store, stream) == [0, 1, 2]
+    ((metadata,),) = command("ESCAN", stream + "~", 1, 1, "PARTITION_KEY", key, "FIELDS", 1, "metadata")[b"events"]
+    initial = hashlib.sha256(b'{"entries":[]}').hexdigest()
+    assert json.loads(metadata) == {"fold": "python/log", "fold_version": 1, "fold_initial": initial, **position}
 
 
 def test_concurrent_folds_store_one_snapshot(store, stream, stored, caplog):
     store.append(stream, *[EVENT] * 3)
-    store.fold(stream, Log(), Recorder(lambda: applied(store, stream)), snapshots=EVERY_3)
+    store.fold(stream, Log, Recorder(lambda: applied(store, stream)), snapshots=EVERY_3)
     assert len(stored()) == 1
     assert not caplog.records
 
@@ -318,7 +323,7 @@ def test_concurrent_folds_store_one_snapshot(store, stream, stored, caplog):
 def test_state_that_does_not_read_back_warns_once(store, stream, stored, caplog):
     store.append(stream, *[EVENT] * 3)
     for _ in range(2):
-        assert store.fold(stream, {}, lambda _, event: {"ada": (1,)}, snapshots=EVERY_3) == {"ada": (1,)}
+        assert store.fold(stream, dict, lambda _, event: {"ada": (1,)}, snapshots=EVERY_3) == {"ada": (1,)}
     (warning,) = caplog.messages
     assert "state[...] changes from tuple to list" in warning
     assert stored() == []
@@ -334,7 +339,7 @@ def test_oversized_state_is_not_sent(store, stream, stored, monkeypatch, caplog)
 def test_missing_permission_fails_no_decision(restricted, stream, stored, caplog):
     def decision(tx):
         tx.append(stream, *[EVENT] * 3)
-        return len(tx.fold(stream, Log(), Recorder(), snapshots=EVERY_3).entries)
+        return len(tx.fold(stream, Log, Recorder(), snapshots=EVERY_3).entries)
 
     with restricted("+@read", "+@write", "+@transaction", "+@connection", f"~{stream}") as store:
         assert [store.decide(decision) for _ in range(3)] == [0, 3, 6]
@@ -349,17 +354,6 @@ def test_user_who_cannot_erase_a_surviving_snapshot_is_warned(store, restricted,
     assert "may hold erased data" in caplog.text
     store.erase(stream)
     assert stored() == [None, None]
-
-
-def test_evolve_that_cannot_be_identified_still_folds(store, stream, stored, caplog):
-    class Opaque(str):
-        def __repr__(self):
-            raise RuntimeError("ada")
-
-    store.append(stream, *[EVENT] * 3)
-    assert store.fold(stream, 0, partial(lambda _, total, event: total + 1, Opaque()), snapshots=EVERY_3) == 3
-    assert caplog.messages[0].endswith(": RuntimeError")
-    assert stored() == []
 
 
 def test_memory_does_not_grow_with_the_stream(store, stream, small_pages):
@@ -381,20 +375,21 @@ def test_stream_id_without_space_for_the_suffix(store, caplog):
     assert len(caplog.messages) == 1
 
 
-def test_worker_skips_only_the_snapshots_of_fold(connect, url, store, stream, key, command, monkeypatch):
+def test_worker_skips_the_snapshots_of_all_clients(connect, url, store, stream, key, command, monkeypatch):
     monkeypatch.setattr("sierradb._member.BLOCK_MILLIS", 20)
     store.append(stream, *[EVENT] * 3)
     applied(store, stream)
     command("EAPPEND", stream + "~", "Snapshot", "METADATA", '{"stream_version":2}', "PARTITION_KEY", key)
+    command("EAPPEND", stream + "~", "Other", "PARTITION_KEY", key)
     stop, handled = threading.Event(), []
 
     def handle(event):
-        if event.name == "Snapshot":
-            handled.append(event.version)
+        if event.stream.endswith("~"):
+            handled.append(event.name)
             stop.set()
 
     connect(url).work(uuid4().hex, handler=handle, filter=Filter(prefixes=[stream]), stop=stop)
-    assert handled == [1]
+    assert handled == ["Other"]
 
 
 def test_async_decision_must_await_its_fold(url, stream):
@@ -403,7 +398,7 @@ def test_async_decision_must_await_its_fold(url, stream):
         return await tx.fold(stream, 0, lambda total, _: total + 1, snapshots=EVERY_3)
 
     async def forget(tx):
-        tx.fold(stream, Log(), Recorder())
+        tx.fold(stream, Log, Recorder())
 
     async def main():
         async with AsyncStore.connect(url) as store:
@@ -418,7 +413,7 @@ def test_fold_waits_for_missing_events_and_ends_at_its_first_version(server):
     stale = scan(first_version=0, last_version=2)
     server.script("ESCAN", scan(row(0, "1"), has_more=1, last_version=2), stale, scan(row(1, "1"), row(2, "1"), row(3)))
     with Store.connect(server.url) as store:
-        assert store.fold("cart", Log(), Recorder()) == Log([(0, 1), (1, 1), (2, 1)])
+        assert store.fold("cart", Log, Recorder()) == Log([(0, 1), (1, 1), (2, 1)])
 
 
 @pytest.mark.parametrize("failure", [SILENCE, Error("DBOPFAILED the disk is full; appends resume when it has space")])
@@ -428,7 +423,7 @@ def test_failed_snapshot_costs_the_decision_no_time(server, monkeypatch, caplog,
 
     def decision(tx):
         tx.append("cart", EVENT)
-        return tx.fold("cart", 0, lambda total, _: total + 1, snapshots=Snapshots(every=1))
+        return tx.fold("cart", 0, lambda total, _: total + 1, snapshots=Snapshots(name="log", every=1))
 
     monkeypatch.setattr("sierradb._snapshots._REQUEST_SECONDS", 0.6)
     whole_stream, server.defaults["ESCAN"] = server.defaults["ESCAN"], reply_to_scan
@@ -450,14 +445,14 @@ def test_mistakes(server):
             (0, "must be a function"),
         ]:
             with pytest.raises(TypeError, match=message):
-                store.fold("cart", [], evolve)
+                store.fold("cart", list, evolve)
         assert store.fold("cart", None, lambda state, event: None) is None
         with pytest.raises(TypeError, match="snapshots must be like"):
-            store.fold("cart", Log(), Recorder(), snapshots=1000)
+            store.fold("cart", Log, Recorder(), snapshots=1000)
     with pytest.raises(ValueError, match="every must be at least 1"):
-        Snapshots(every=0)
+        Snapshots(name="log", every=0)
     with pytest.raises(TypeError, match="version must be an integer"):
-        Snapshots(version="1")
+        Snapshots(name="log", version="1")
 
 
 def test_trim_past_the_version_of_the_lookup_leaves_the_remaining_events(store, command, stream, monkeypatch):
@@ -468,4 +463,4 @@ def test_trim_past_the_version_of_the_lookup_leaves_the_remaining_events(store, 
         command("ETRIM", stream, "KEEP", 1)
 
     monkeypatch.setattr(SnapshotCache, "find", overtake)
-    assert store.fold(stream, Log(), Recorder(), snapshots=EVERY_3, allow_trimmed=True) == Log([(3, 2)])
+    assert store.fold(stream, Log, Recorder(), snapshots=EVERY_3, allow_trimmed=True) == Log([(3, 2)])

@@ -25,7 +25,7 @@ def test_decisions_of_the_manual(url):
         assert len(store.read(f"manual:{{{prefix}bob}}")) == 1
         wallet = f"wallet:{{{prefix}ada}}"
         store.append(wallet, NewEvent("Deposited", {"sum": "1.50"}))
-        assert store.fold(wallet, {}, names["add_deposit"]) == {"CHF": Decimal(5), "EUR": Decimal("1.50")}
+        assert store.fold(wallet, dict, names["add_deposit"]) == {"CHF": Decimal(5), "EUR": Decimal("1.50")}
 
 
 def test_last_step_of_the_tutorial():

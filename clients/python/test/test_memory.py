@@ -1,7 +1,9 @@
 """What only the in-memory stores do. `test_contract.py` compares the rest with a server."""
 
 import asyncio
-from datetime import timedelta
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from sierradb import AsyncStore, NewEvent, SierraError, Store
@@ -12,7 +14,7 @@ TICK = timedelta(milliseconds=1)
 
 
 def test_deadlines_fire_in_order_at_their_due_times():
-    store = MemoryStore()
+    store = MemoryStore(frozen=True)
     store.append("start", NewEvent("Started"))
     start = store.read("start")[0].time
     store.decide(lambda tx: tx.set_deadline("{1}late", start + 2 * DAY, NewEvent("Due")))
@@ -41,6 +43,36 @@ def test_async_decisions_conflict_and_survive_their_event_loop():
     store.advance(DAY)
     assert attempts == [0, 0, 1]
     assert [event.name for event in asyncio.run(store.read("a"))] == ["Added", "Added", "Due"]
+
+
+@pytest.mark.parametrize("frozen", [False, True])
+def test_clock_is_the_real_time_plus_all_advances_unless_frozen(monkeypatch, frozen):
+    real = [datetime(2030, 1, 1, tzinfo=timezone.utc)]
+    monkeypatch.setattr("sierradb.testing._real_time", lambda: real[-1])
+    store = MemoryStore(frozen=frozen)
+    store.decide(lambda tx: tx.set_deadline("a", 2 * DAY, NewEvent("Due")))
+    store.advance(DAY)
+    for real_time in (real[0] + 3 * DAY, real[0]):  # the clock does not follow a step backward
+        real.append(real_time)
+        store.append("b", NewEvent("Added"))
+    times = [event.time - real[0] for event in store.read("a") + store.read("b")]
+    assert times == ([DAY, DAY] if frozen else [2 * DAY, 4 * DAY, 4 * DAY])
+
+
+def test_event_loops_in_several_threads_share_a_store():
+    store, all_loops_run = AsyncMemoryStore(timeout=120), threading.Barrier(4)
+
+    async def count(tx):
+        tx.append("a", NewEvent("Counted", len(await tx.read("a"))))
+
+    async def main():
+        await store.read("a")
+        all_loops_run.wait(60)
+        await asyncio.gather(*(store.decide(count) for _ in range(10)))
+
+    with ThreadPoolExecutor(4) as threads:
+        list(threads.map(lambda _: asyncio.run(main()), range(4)))
+    assert [event.data for event in asyncio.run(store.read("a"))] == list(range(40))
 
 
 def test_stores_are_independent():

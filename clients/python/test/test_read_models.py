@@ -9,7 +9,7 @@ from functools import partial
 
 import psycopg
 import pytest
-from bookings import BOOKED, bookings, insert, only_postgres, only_sqlite
+from bookings import BOOKED, TABLES, booked, bookings, insert, only_postgres, only_sqlite
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
 from sierradb import (
     AsyncStore,
@@ -32,8 +32,8 @@ def failing_once(statement):
 
 def test_instances_apply_each_event_once(store, stream, open_db, db):
     with ThreadPoolExecutor() as threads, store:
-        selection = Filter(prefixes=[stream], version=3)
-        instances = [threads.submit(store.project, "bookings", open_db, insert, selection) for _ in range(3)]
+        project = partial(store.project, "bookings", open_db, insert, booked(stream, 3), tables=TABLES)
+        instances = [threads.submit(project) for _ in range(3)]
         for count in range(1, 6):
             store.wait_for("bookings", db, store.execute(lambda tx: tx.append(stream, BOOKED)), timeout=60)
             assert bookings(open_db) == list(range(count))
@@ -133,7 +133,9 @@ def test_async_psycopg(url, stream, outcome, dsn, open_db, form):
         async with AsyncConnectionPool(dsn, min_size=1, open=False) as pool, await connect() as connection:
             db = {"connection": connection, "function": connect, "pool": pool}[form]
             async with AsyncStore.connect(url) as store:
-                project = partial(store.project, "bookings", db, filter=Filter(prefixes=[stream]), until_caught_up=True)
+                project = partial(
+                    store.project, "bookings", db, filter=booked(stream), tables=TABLES, until_caught_up=True
+                )
                 for forgetful in (
                     lambda db, event: [insert(db, event)],
                     lambda db, event: [insert(db.cursor(), event)],
@@ -154,7 +156,7 @@ def test_async_instances_share_a_sqlite_file(url, stream, outcome, open_db, db):
 
     async def main():
         async with AsyncStore.connect(url) as store:
-            project = partial(store.project, "bookings", handler=handle, filter=Filter(prefixes=[stream]))
+            project = partial(store.project, "bookings", handler=handle, filter=booked(stream), tables=TABLES)
             instances = asyncio.gather(project(db), project(db), project(open_db))
             await store.wait_for("bookings", db, outcome, timeout=60)
             assert bookings(open_db) == [0, 1]
@@ -174,7 +176,7 @@ def test_handlers_get_only_application_events_and_deletions(store, stream, catch
     catch_up(
         db,
         lambda db, event: events.append(event.stream),
-        filter=Filter(prefixes=[stream]) if has_prefix else Filter(names=["Booked", "RequestCompleted"]),
+        filter=Filter(prefixes=[stream] if has_prefix else [], names=["Booked", "RequestCompleted"]),
         on_deletion=lambda db, event: deletions.append(event.data["stream"]),
         allow_expired=True,
     )
@@ -199,10 +201,10 @@ def test_only_missed_events_count_as_expired(store, command, stream, catch_up, o
 
 
 @only_sqlite
-def test_changed_filter_needs_a_new_name_or_version(store, stream, catch_up, open_db, db):
+def test_changed_filter_needs_a_new_version(store, stream, catch_up, open_db, db):
     catch_up(db, insert)
     store.append(stream, BOOKED)
-    with pytest.raises(SierraError, match="new name"):
-        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"]))
-    catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"], version=1))
+    with pytest.raises(SierraError, match="raise the filter's version to 1"):
+        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked", "Canceled"]))
+    catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked", "Canceled"], version=1))
     assert bookings(open_db) == [0, 1, 2]

@@ -20,7 +20,7 @@ import pytest
 import sqlalchemy
 from alembic.autogenerate import compare_metadata
 from alembic.migration import MigrationContext
-from bookings import CREATE, bookings, run_sql, stored_token, until
+from bookings import CREATE, TABLES, booked, bookings, run_sql, stored_token, until
 from orm import POSTGRES, SQLITE, Application, Booking, Total, add, blocking, sql
 from proxy import Proxy
 from sierradb import AsyncStore, ProjectionError, ReadModelTimeoutError, Store, SupersededError
@@ -28,7 +28,7 @@ from sierradb.sqlalchemy import checkpoint_table
 from sqlalchemy import MetaData, create_engine, delete
 from sqlalchemy.event import listen
 from sqlalchemy.exc import DBAPIError, DisconnectionError, IntegrityError
-from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker, create_async_engine
+from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, async_sessionmaker, create_async_engine
 from sqlalchemy.orm import Session, scoped_session, sessionmaker
 from test_failover import impatient, with_setting  # noqa: F401
 
@@ -63,7 +63,7 @@ def open_db(backend):
 
 @pytest.fixture
 def app(backend, open_db, url, stream, outcome, monkeypatch):
-    monkeypatch.setattr("sierradb._feed.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
     with Application(*backend, url, stream) as app:
         yield app
 
@@ -211,14 +211,14 @@ def test_failed_reset_and_stop_change_nothing(app, open_db):
 
 def test_rules_of_the_checkpoint_apply(app, outcome, open_db):
     maker = app.maker()
-    with pytest.raises(ProjectionError, match="create_table is False"):
-        app.catch_up(maker, create_table=False)
+    with pytest.raises(ProjectionError, match="does not exist"):
+        app.catch_up(maker, tables=["missing"])
     instance = app.start(maker, version=2)
     app.wait_for(maker, outcome)
     with pytest.raises(SupersededError):
         app.catch_up(maker, version=1)
     run_sql(open_db, "DROP TABLE sierradb_read_models")
-    with pytest.raises(ProjectionError, match="migration tool"):
+    with pytest.raises(ProjectionError, match="applied twice"):
         instance.result(60)
     with pytest.raises(ReadModelTimeoutError, match="no read model"):
         app.wait_for(maker, outcome, timeout=0.1)
@@ -320,8 +320,8 @@ def test_commit_that_a_reader_blocks_is_retried(app, book, open_db, caplog):
 def test_exhausted_pool_starves_no_read_model(app, outcome, book):
     engine = app.engine(pool_size=1, max_overflow=1, pool_timeout=0.2)
     makers = [app.maker(engine.execution_options(logging_token=name)) for name in "ab"]
-    app.start(makers[0])
-    app.start(makers[1], count, name="totals")
+    app.start(makers[0], tables=["bookings"])
+    app.start(makers[1], count, name="totals", tables=["totals"])
     app.wait_for(makers[0], outcome)
     release = app.hold(engine)
     with ThreadPoolExecutor(6) as threads:
@@ -344,21 +344,21 @@ def test_schema_and_its_translation_separate_tenants(app, outcome, tenant, open_
     name, quoted = f"{tenant[0]} :x ?", tenant[1][:-1] + ' :x ?"'
     run_sql(open_db, f"ALTER SCHEMA {tenant[1]} RENAME TO {quoted}")
     try:
+        run_sql(open_db, f"CREATE TABLE {quoted}.bookings (version INTEGER)")
         engine = app.engine()
         app.catch_up(app.maker(engine))
         translated = app.maker(engine.execution_options(schema_translate_map={None: name}))
         with pytest.raises(ReadModelTimeoutError):
             app.wait_for(translated, outcome, timeout=0)
         handled = []
-        app.catch_up(translated, lambda session, event: handled.append(event.version))
+        app.catch_up(translated, lambda session, event: handled.append(event.version), tables=["bookings"])
         assert handled == [0, 1]
-        app.wait_for(app.maker(engine), outcome, schema=name)
+        app.wait_for(translated, outcome)
+        app.wait_for(app.maker(engine), outcome, tables=[f"{quoted}.bookings"])
         symbolic = app.maker(engine.execution_options(schema_translate_map={"tenant": name}))
-        app.reset(symbolic, lambda session: None, schema="tenant")
-        assert run_sql(open_db, f"SELECT token FROM {quoted}.sierradb_read_models") == [""]
+        app.reset(symbolic, lambda session: None, tables=["tenant.bookings"])
+        assert run_sql(open_db, f"SELECT token FROM {quoted}.sierradb_read_models WHERE name = 'bookings'") == [""]
         assert not caplog.messages
-        app.catch_up(symbolic)
-        assert "pass schema" in caplog.text
     finally:
         run_sql(open_db, f"ALTER SCHEMA {quoted} RENAME TO {tenant[1]}")
 
@@ -560,8 +560,11 @@ def test_local_search_path_of_a_listener_does_not_leak(app, open_db):
         blocking(of_tenant), "begin", lambda connection: connection.exec_driver_sql("SET LOCAL search_path TO public")
     )
     (own,) = run_sql(open_db, "SHOW search_path")
-    app.catch_up(app.maker(of_tenant), lambda session, event: sql(session, "SET LOCAL search_path TO ''"), schema=own)
-    app.reset(app.maker(engine), lambda session: paths.append(sql(session, "SHOW search_path").scalar()), schema=own)
+    tables = [f"{own}.bookings"]
+    app.catch_up(
+        app.maker(of_tenant), lambda session, event: sql(session, "SET LOCAL search_path TO ''"), tables=tables
+    )
+    app.reset(app.maker(engine), lambda session: paths.append(sql(session, "SHOW search_path").scalar()), tables=tables)
     assert paths == [own]
 
 
@@ -605,6 +608,80 @@ def test_disposed_pool_gets_its_reserved_connection_closed(app, outcome, book):
     assert closed.wait(60)
 
 
+def test_scoped_session_yields_the_session_of_the_page(app, outcome, open_db):
+    def scope():
+        return "the only scope"
+
+    scoped = (async_scoped_session if app.is_async else scoped_session)(app.maker(), scope)
+    app.catch_up(scoped, lambda session, event: add(scoped, event))
+    app.wait_for(scoped, outcome)
+    assert (bookings(open_db), scoped.registry.has()) == ([0, 1], False)
+
+    own = scoped()
+    app.reset(scoped, lambda session: (clear(session), scoped.add(Booking(version=9))))
+    with pytest.raises(ProjectionError):
+        app.catch_up(scoped, lambda session, event: (add(scoped, event), 1 / 0))
+    assert (bookings(open_db), scoped()) == ([9], own)
+
+
+@drivers("sqlite+pysqlite", "postgresql+psycopg")
+def test_scoped_session_that_chooses_its_engine_must_choose_the_default(app, open_db):
+    class Choosing(Session):
+        def get_bind(self, mapper=None, **options):
+            return other if mapper is sqlalchemy.inspect(Total) else default
+
+    default, other = app.engine(), app.engine()
+    scoped = scoped_session(sessionmaker(class_=Choosing))
+    with pytest.raises(ProjectionError, match="only its default engine"):
+        app.catch_up(scoped, lambda session, event: (add(scoped, event), count(scoped, event)))
+    with pytest.raises(ProjectionError):
+        app.catch_up(scoped, lambda session, event: (add(scoped, event), 1 / (1 - event.version)))
+    assert bookings(open_db) == []
+    app.catch_up(scoped, lambda session, event: add(scoped, event))
+    assert bookings(open_db) == [0, 1]
+
+
+@on_postgres
+@pytest.mark.parametrize("hook", ["reset", "checkin"])
+def test_reserved_connection_is_reset_between_transactions(app, outcome, book, hook):
+    engine, seen = app.engine(pool_size=2, max_overflow=0), []
+
+    def forget_tenant(connection, *details):
+        connection.cursor().execute("SET app.tenant = ''")
+        connection.commit()
+
+    def handle(session, event):
+        seen.append(sql(session, "SELECT current_setting('app.tenant', true)").scalar() or "")
+        sql(session, "SET app.tenant = 'acme'")
+
+    listen(blocking(engine), hook, forget_tenant)
+    release = app.hold(engine)
+    app.start(app.maker(engine), handle)
+    observer = app.maker()
+    app.wait_for(observer, outcome)
+    app.wait_for(observer, book())
+    release()
+    assert seen == ["", "acme", ""]
+
+
+@on_postgres
+def test_reserved_connection_is_recycled_although_the_pool_is_exhausted(app, outcome, book):
+    engine, records, backends = app.engine(pool_size=2, max_overflow=0, pool_recycle=3600), [], []
+    release, observer = app.hold(engine), app.maker()
+    listen(blocking(engine), "connect", lambda connection, record: records.append(record))
+
+    def handle(session, event):
+        backends.append(sql(session, "SELECT pg_backend_pid()").scalar())
+        if event.version == 1:
+            records[0].starttime -= 7200
+
+    app.start(app.maker(engine), handle)
+    app.wait_for(observer, outcome)
+    app.wait_for(observer, book())
+    assert (backends[1] != backends[2], engine.pool.checkedout()) == (True, 2)
+    release()
+
+
 def test_unsuitable_database_arguments_are_rejected(tmp_path, server):
     class Routing(Session):
         def get_bind(self, *arguments, **options):
@@ -617,7 +694,7 @@ def test_unsuitable_database_arguments_are_rejected(tmp_path, server):
             (engine, "a sessionmaker"),
             (connection, "a sessionmaker"),
             (Session(engine), "a sessionmaker"),
-            (scoped_session(sessionmaker(engine)), "a sessionmaker"),
+            (scoped_session(sessionmaker()), "bound to an engine"),
             (async_sessionmaker(async_engine), "use AsyncStore"),
             (sessionmaker(), "bound to an engine"),
             (sessionmaker(connection), "bound to an engine"),
@@ -631,9 +708,9 @@ def test_unsuitable_database_arguments_are_rejected(tmp_path, server):
             (sessionmaker(create_async_engine("postgresql+psycopg://").sync_engine), "create_engine"),
         ]:
             with pytest.raises((TypeError, ValueError), match=message):
-                store.project("bookings", db, add)
+                store.project("bookings", db, add, booked("order-"), tables=TABLES)
     with pytest.raises(TypeError, match="async_sessionmaker"):
-        asyncio.run(AsyncStore.connect(server.url).project("bookings", sessionmaker(engine), add))
+        asyncio.run(AsyncStore.connect(server.url).project("a", sessionmaker(engine), add, booked("a"), tables=TABLES))
     engine.dispose()
 
 
@@ -646,7 +723,7 @@ def test_alembic_keeps_the_checkpoint_table(app, open_db, creator):
         metadata.create_all(engine)
     if creator == "0.9.0":
         run_sql(open_db, "CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)")
-    app.catch_up(app.maker(engine), create_table=creator == "client")
+    app.catch_up(app.maker(engine))
     for table in ("bookings", "totals"):
         run_sql(open_db, f"DROP TABLE {table}")
     with engine.connect() as connection:

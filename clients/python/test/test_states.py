@@ -1,4 +1,4 @@
-"""Which states a snapshot can hold, and which folds share snapshots."""
+"""Which states a snapshot can hold."""
 
 import os
 import subprocess
@@ -13,7 +13,6 @@ from uuid import UUID
 
 import pytest
 from pydantic import BaseModel, Field, PrivateAttr, SecretStr
-from sierradb._fold_kind import kind_of
 from sierradb._state_json import StateFormat, UnsupportedState
 
 NOON = datetime(2030, 1, 1, 12, tzinfo=timezone.utc)
@@ -64,6 +63,9 @@ class Model(BaseModel):
     balance: Decimal = Field(Decimal("1.50"), alias="Balance")
     opened: datetime = NOON
     owners: list[Owner] = [Owner(Name("ada"))]
+
+
+class Private(BaseModel):
     _cache: int = PrivateAttr(0)
 
 
@@ -111,7 +113,7 @@ def format_of(initial, declared=Any):
 )
 def test_state_reads_back(initial, declared, state):
     state_format = format_of(initial, declared)
-    copy = state_format.load(state_format.dump(state))
+    _, copy = state_format.round_trip(state)
     assert (copy, type(copy)) == (state, type(state))
 
 
@@ -133,14 +135,14 @@ def test_state_reads_back(initial, declared, state):
         (Account(), Account(balance=1)),
         (Account(), Account(opened=NOON.replace(tzinfo=Seasonal()))),
         (Account(), changed(Account(), undeclared="ada")),
-        (Model(), changed(Model(), _cache=1)),
+        ([], [changed(Private(), _cache=1)]),
         (Model(), changed(Model(), balance="ada")),
         (Login(password=""), Login(password="ada")),
     ],
 )
 def test_state_that_would_change_is_refused_without_quoting_it(initial, state):
     with pytest.raises(UnsupportedState) as refusal:
-        format_of(initial).dump(state)
+        format_of(initial).round_trip(state)
     assert "ada" not in str(refusal.value)
 
 
@@ -148,28 +150,31 @@ def test_state_that_contains_itself_is_refused():
     state = []
     state.append(state)
     with pytest.raises(UnsupportedState):
-        format_of([]).dump(state)
+        format_of([]).round_trip(state)
 
 
-def test_counter_is_no_part_of_the_kind():
-    calls = 0
-
-    def evolve(state, event):
-        nonlocal calls
-        calls += 1
-        return evolve
-
-    before = kind_of(evolve, 0)
-    evolve(0, None)
-    assert kind_of(evolve, 0) == before
+class Cached:
+    def __init__(self):
+        self._total = 0
 
 
-def test_every_process_computes_the_same_kind():
-    program = """if True:
-        from functools import partial
-        from sierradb._fold_kind import kind_of
-        print(kind_of(partial(lambda *_: _ in {"a", "b", "c"}, object(), frozenset("abcd")), set("abcd")))"""
+@dataclass
+class Holder:
+    parts: dict[str, list[Private | None]] = field(default_factory=dict)
+
+
+@pytest.mark.parametrize(
+    ("initial", "declared"),
+    [(Private(), Any), (None, Private | None), (Holder(), Any), (Cached(), Any), (changed(Account(), _total=1), Any)],
+)
+def test_private_fields_are_rejected_before_they_hold_a_value(initial, declared):
+    with pytest.raises(TypeError, match=r"has (Private._cache|\w+._total): make the field public"):
+        format_of(initial, declared)
+
+
+def test_every_process_computes_the_same_initial_state():
+    program = "from sierradb._state_json import to_json; print(to_json({'tags': set('abcd')}))"
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
     command = [sys.executable, "-B", "-c", program]
-    kinds = {subprocess.check_output(command, env=environment | {"PYTHONHASHSEED": seed}) for seed in "12"}
-    assert len(kinds) == 1
+    forms = {subprocess.check_output(command, env=environment | {"PYTHONHASHSEED": seed}) for seed in "12"}
+    assert len(forms) == 1

@@ -1,6 +1,7 @@
 """Traces in the metadata of events, and the spans of handlers."""
 
 import asyncio
+import json
 import os
 import sqlite3
 import subprocess
@@ -11,7 +12,9 @@ from datetime import timedelta
 from uuid import uuid4
 
 import pytest
-from opentelemetry import trace
+from bookings import CREATE, TABLES
+from fake_server import page, row
+from opentelemetry import propagate, trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
@@ -49,6 +52,18 @@ def consumer_spans(exporter):
     return [span for span in exporter.get_finished_spans() if span.kind == trace.SpanKind.CONSUMER]
 
 
+def attributes_of(name):
+    operation = {"messaging.operation.name": "process", "messaging.operation.type": "process"}
+    return {"messaging.system": "sierradb", "messaging.consumer.group.name": name, **operation}
+
+
+def project(store, stream, handler, **options):
+    with closing(sqlite3.connect(":memory:")) as db:
+        db.execute(CREATE)
+        selection = Filter(prefixes=[stream], names=["Added"])
+        store.project("totals", db, handler, selection, tables=TABLES, until_caught_up=True, **options)
+
+
 def links_of(span):
     return [link.context.span_id for link in span.links]
 
@@ -72,13 +87,13 @@ def test_decision_captures_the_trace_once_for_events_deadlines_and_receipts(trac
 
     def decision(tx):
         with tracer.start_as_current_span("attempt"):
-            if not tx.fold("{1}", 0, lambda count, _: count + 1, snapshots=Snapshots(every=1)):
+            if not tx.fold("{1}", 0, lambda count, _: count + 1, snapshots=Snapshots(name="count", every=1)):
                 store.append("{1}", EVENT)
             tx.append("{1}", EVENT)
             tx.set_deadline("{1}", timedelta(0), EVENT)
 
     with tracer.start_as_current_span("request") as span:
-        store.execute(decision, key="{1}request")
+        store.execute(decision, key="{1}request", fingerprint="a")
     assert [event.meta for event in store.read("{1}", after=0) + store.read("{1}request")] == [metadata_of(span)] * 3
     assert "traceparent" not in store.read("{1}~")[0].meta
 
@@ -111,6 +126,7 @@ def test_worker_links_to_the_request_and_continues_its_correlation(tracer, expor
     events, spans = store.read(stream), consumer_spans(exporter)
     assert {(span.name, span.parent) for span in spans} == {(f"process {group}", None)}
     assert [links_of(span) for span in spans] == [[request.get_span_context().span_id]] + [[]] * 5
+    assert spans[0].attributes == attributes_of(group) | {"messaging.message.id": str(events[0].id)}
     correlations = [metadata_of(request)["correlation_id"], *(str(event.id) for event in events[1:-1]), "\ud800"]
     assert [reaction.meta for reaction in reactions.read("reactions")] == [
         metadata_of(span) | {"correlation_id": correlation, "causation_id": str(event.id)}
@@ -136,32 +152,52 @@ def test_failure_and_timeout_are_errors_but_a_delay_is_not(tracer, exporter, url
             await store.work(uuid4().hex, handler=handle, filter=Filter(prefixes=[stream]), timeout=0.1, stop=stop)
 
     asyncio.run(main())
-    outcomes = {(span.status.description, len(span.events)) for span in consumer_spans(exporter)}
+    spans = consumer_spans(exporter)
+    outcomes = {(span.status.description, len(span.events)) for span in spans}
     assert outcomes == {(None, 0), ("KeyError", 1), ("CancelledError", 1)}
+    assert all(span.attributes.get("error.type") == span.status.description for span in spans)
 
 
-def test_read_model_has_a_span_for_each_event_and_deletion(tracer, exporter, connect, url, stream):
+def test_read_model_has_one_span_for_a_page(tracer, exporter, server):
+    def traced(number):
+        event = ["order-1", *row(number), None]
+        event[6] = json.dumps({"traceparent": f"00-{1:032x}-{1 + number // 2:016x}-01", "tracestate": "vendor=abc"})
+        return event
+
+    server.script("EFEED", page() | {"token": ".0", "caught_up": 0}, page() | {"events": list(map(traced, range(300)))})
+    with Store.connect(server.url, tracing=True) as store:
+        project(store, "order-", lambda *_: None)
+    (span,) = consumer_spans(exporter)
+    assert (span.name, span.parent) == ("process totals", None)
+    assert span.attributes == attributes_of("totals") | {"messaging.batch.message_count": 300}
+    assert (links_of(span), span.dropped_links) == (list(range(1, 129)), 0)
+    assert span.links[0].context.trace_state["vendor"] == "abc"
+
+
+def test_span_of_a_failed_page_has_the_error_of_the_handler(tracer, exporter, connect, url, stream):
     store = connect(url, tracing=True)
     store.append(stream + "erased", EVENT)
-    with tracer.start_as_current_span("request") as request:
-        store.append(stream, EVENT)
     store.erase(stream + "erased")
-    options = {"filter": Filter(prefixes=[stream]), "until_caught_up": True}
-    with closing(sqlite3.connect(":memory:")) as db, pytest.raises(ProjectionError):
-        store.project("totals", db, lambda *_: None, on_deletion=lambda *_: 1 / 0, **options)
-    assert [(span.name, links_of(span), span.status.is_ok) for span in consumer_spans(exporter)] == [
-        ("process totals", [request.get_span_context().span_id], True),
-        ("process totals", [], False),
-    ]
+    with pytest.raises(ProjectionError):
+        project(store, stream, lambda *_: None, on_deletion=lambda *_: 1 / 0)
+    (span,) = consumer_spans(exporter)
+    assert (span.status.is_ok, span.attributes["error.type"]) == (False, "ZeroDivisionError")
     store.append(stream, EVENT)
     assert store.read(stream)[-1].metadata == b""
 
 
+def test_tracestate_is_stored_only_with_its_own_traceparent(tracer):
+    store = MemoryStore(tracing=True)
+    headers = {"traceparent": f"00-{1:032x}-{1:016x}-01", "tracestate": "vendor=abc"}
+    with tracer.start_as_current_span("request", propagate.extract(headers)):
+        store.append("a", EVENT, NewEvent("A", metadata={"traceparent": "own"}))
+    assert [event.meta.get("tracestate") for event in store.read("a")] == ["vendor=abc", None]
+
+
 def test_handler_continues_the_correlation_without_an_sdk(url, stream):
-    with Store.connect(url, tracing=True) as store, closing(sqlite3.connect(":memory:")) as db:
+    with Store.connect(url, tracing=True) as store:
         store.append(stream, EVENT)
-        selection = Filter(prefixes=[stream])
-        store.project("a", db, lambda *_: store.append("to" + stream, EVENT), selection, until_caught_up=True)
+        project(store, stream, lambda *_: store.append("to" + stream, EVENT))
         cause = str(store.read(stream)[0].id)
         assert store.read("to" + stream)[0].meta == {"correlation_id": cause, "causation_id": cause}
 

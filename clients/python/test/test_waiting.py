@@ -7,10 +7,10 @@ from contextvars import ContextVar
 from functools import partial
 
 import pytest
-from bookings import BOOKED, bookings, insert, only_postgres, only_sqlite, until
+from bookings import BOOKED, TABLES, booked, bookings, insert, only_postgres, only_sqlite, run_sql, until
 from fake_server import Error
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
-from sierradb import AsyncStore, DivergedError, Filter, Outcome, ReadModelTimeoutError
+from sierradb import AsyncStore, DivergedError, Outcome, ReadModelTimeoutError
 
 
 @only_postgres
@@ -21,8 +21,9 @@ def test_requests_cannot_starve_the_read_models(store, start, outcome, book, dsn
             for name in ("bookings", "other"):
                 store.wait_for(name, db if number % 2 else pool, written, timeout=20)
 
+    run_sql(open_db, "CREATE TABLE other (id INTEGER)")
     with ConnectionPool(dsn, min_size=2, open=False) as pool, ThreadPoolExecutor(12) as threads:
-        instances = [start(pool), start(pool, lambda db, event: None, name="other")]
+        instances = [start(pool), start(pool, lambda db, event: None, name="other", tables=["other"])]
         store.wait_for("bookings", pool, outcome, timeout=60)
         list(threads.map(request, range(12)))
         store.close()
@@ -34,7 +35,7 @@ def test_requests_cannot_starve_the_read_models(store, start, outcome, book, dsn
 @only_postgres
 @pytest.mark.parametrize("size", [1, 3])
 def test_async_requests_share_a_pool(url, stream, outcome, dsn, open_db, size, monkeypatch):
-    monkeypatch.setattr("sierradb._feed.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
 
     async def book_and_wait(store, db):
         await store.wait_for("bookings", db, await store.execute(lambda tx: tx.append(stream, BOOKED)), timeout=20)
@@ -49,7 +50,7 @@ def test_async_requests_share_a_pool(url, stream, outcome, dsn, open_db, size, m
     async def main():
         async with AsyncConnectionPool(dsn, min_size=size, open=False) as pool:
             async with AsyncStore.connect(url) as store:
-                instance = asyncio.create_task(store.project("bookings", pool, insert, Filter(prefixes=[stream])))
+                instance = asyncio.create_task(store.project("bookings", pool, insert, booked(stream), tables=TABLES))
                 await store.wait_for("bookings", pool, outcome, timeout=60)
                 await asyncio.gather(*(request(store, pool) for _ in range(12)))
             await instance

@@ -42,7 +42,7 @@ def test_ranges(store, command, stream):
         command("ETRIM", stream, "KEEP", 1200 - first)
         for after in (-1, 0, 1197, 1199, 5000):
             remaining = list(range(max(first, after + 1), 1200))
-            assert versions(store.read(stream, after=after)) == remaining
+            assert versions(store.read(stream, after=after, allow_trimmed=True)) == remaining
             for last in (1, 10, 1100):
                 assert versions(store.read(stream, after=after, last=last)) == remaining[-last:]
 
@@ -132,17 +132,17 @@ def test_life_of_a_receipt(connect, url, command, stream):
     with pytest.raises(SierraError, match="ERASED"):
         store.execute(decision, key=key, fingerprint="a")
     command("ETRIM", key, "KEEP", 0)
-    assert store.execute(decision, key=key).versions == {stream: 3}
+    assert store.execute(decision, key=key, fingerprint="a").versions == {stream: 3}
 
 
 def test_result_without_events_is_kept(store, stream):
-    store.execute(lambda tx: "declined", key=stream)
-    assert store.execute(lambda tx: "accepted", key=stream) == Outcome("declined", {}, repeated=True)
+    store.execute(lambda tx: "declined", key=stream, fingerprint="a")
+    assert store.execute(lambda tx: "accepted", key=stream, fingerprint="a") == Outcome("declined", {}, repeated=True)
 
 
 def test_key_needs_the_tag(store, stream):
     with pytest.raises(SierraError, match="tag"):
-        store.execute(lambda tx: tx.append(stream, EVENT), key=str(uuid4()))
+        store.execute(lambda tx: tx.append(stream, EVENT), key=str(uuid4()), fingerprint="a")
     assert store.read(stream) == []
 
 
@@ -155,7 +155,9 @@ def test_racing_repetitions_get_one_result(url, stream):
 
     async def main():
         async with AsyncStore.connect(url, max_connections=4, timeout=120) as store:
-            return await asyncio.gather(*(store.execute(claim, key=stream + "request") for _ in range(20)))
+            return await asyncio.gather(
+                *(store.execute(claim, key=stream + "request", fingerprint="a") for _ in range(20))
+            )
 
     outcomes = asyncio.run(main())
     assert len({outcome.result for outcome in outcomes}) == 1
@@ -213,7 +215,9 @@ def test_outcome_has_the_position_of_the_last_event(store, stream):
 
     assert position(store.execute(decision)) == position(store.read(stream)[-1])
     for _ in range(2):
-        assert position(store.execute(decision, key=stream + "key")) == position(store.read(stream + "key")[0])
+        assert position(store.execute(decision, key=stream + "key", fingerprint="a")) == position(
+            store.read(stream + "key")[0]
+        )
 
 
 def test_absolute_deadline_and_cancellation(store, command, stream):

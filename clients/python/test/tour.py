@@ -49,7 +49,7 @@ def evolve(wallet: Wallet, event: Event) -> Wallet:
 
 
 def deposit(tx: Transaction, stream: str, amount: Decimal) -> Decimal:
-    wallet = tx.fold(stream, Wallet(), evolve, snapshots=Snapshots(every=1000, version=1))
+    wallet = tx.fold(stream, Wallet, evolve, snapshots=Snapshots(name="wallet", every=1000, version=1))
     tx.append(stream, NewEvent("Deposited", {"amount": amount}))
     return wallet.balance + amount
 
@@ -74,7 +74,8 @@ def add_booking(db: sqlite3.Connection, event: "Event") -> None:
 
 
 def project(db: sqlite3.Connection) -> None:
-    store.project("bookings", db, handler=add_booking, filter=Filter(prefixes=["account:"], names=["Booked"]))
+    booked = Filter(prefixes=["account:"], names=["Booked"])
+    store.project("bookings", db, handler=add_booking, filter=booked, tables=["bookings"])
 
 
 def withdraw_and_wait(db: sqlite3.Connection) -> None:
@@ -87,14 +88,15 @@ def notify(event: Event) -> None:
 
 
 def run_worker(stop: threading.Event) -> None:
-    store.work("webhooks", handler=notify, start="latest", max_deliveries=5, concurrency=16, timeout=60, stop=stop)
+    accounts = Filter(prefixes=["account:"])
+    store.work("webhooks", handler=notify, filter=accounts, max_deliveries=5, concurrency=16, timeout=60, stop=stop)
 
 
 def test_deposits_add_up() -> None:
     store = MemoryStore()
     store.decide(deposit, "wallet:{ada}", Decimal("1.50"))
     assert store.decide(deposit, "wallet:{ada}", Decimal(2)) == Decimal("3.50")
-    assert store.fold("wallet:{ada}", Wallet(), evolve) == Wallet(Decimal("3.50"))
+    assert store.fold("wallet:{ada}", Wallet, evolve) == Wallet(Decimal("3.50"))
 
 
 def deposit_in_a_trace() -> None:
