@@ -2,9 +2,7 @@ package io.sierra.client;
 
 import io.sierra.client.CommandHandler.Outcome;
 import io.sierra.client.internal.aggregate.AggregateState;
-import io.sierra.client.internal.aggregate.ConflictRetryQueue;
 import io.sierra.client.internal.aggregate.InitialStateMutationGuard;
-import io.sierra.client.internal.aggregate.StreamReplayer;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventLookup;
@@ -12,12 +10,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * {@link TypedEvents#within}. Thread-safe.
  */
 public final class Boundary<E> {
-    private static final int ATTEMPTS = 10;
-
     private final TypedEvents<E> events;
     private final RetryingCommandSender dispatcher;
     private final EventLookup lookup;
@@ -74,75 +66,54 @@ public final class Boundary<E> {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
         CommandInvocation<C> call = new CommandInvocation<>(writeTo, command, id, metadata);
-        try (ConflictRetryQueue.Participant turns = events.turns().participant()) {
-            if (streams.contains(writeTo)) {
-                var unused = turns.awaitTurnIfContended(writeTo);
-            }
-            return execute(decider, streams, call, turns);
-        }
+        InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
+        DecisionRetries retries =
+                new DecisionRetries(dispatcher, events.turns(), /* retryNanos= */ 0);
+        return retries.run(reads -> attempt(decider, streams, call, mutations, retries, reads));
     }
 
-    private <C, S> Outcome<S, E> execute(
+    private <C, S> Outcome<S, E> attempt(
             Decider<C, S, E> decider,
             List<String> streams,
             CommandInvocation<C> call,
-            ConflictRetryQueue.Participant turns) {
+            InitialStateMutationGuard<S> mutations,
+            DecisionRetries retries,
+            ReadSet reads) {
         String writeTo = call.stream;
-        InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
-        Map<String, Long> wanted = Map.of(); // versions that the next read must reach
-        for (int attempt = 1; ; attempt++) {
-            Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
-            if (earlier != null) {
-                return earlier;
-            }
-            CombinedState<S, E> view = load(decider, streams, wanted, Long.MAX_VALUE);
-            AggregateState<S> known = new AggregateState<>(view.state(), -1);
-            Supplier<AggregateState<S>> intact =
-                    () ->
-                            known.isIntact() && known.image().claim()
-                                    ? known
-                                    : new AggregateState<>(replay(decider, view.events()), -1);
-            Decision<S, E> decision =
-                    Decision.of(decider, mutations, events.types(), known, call.command, intact);
-            mutations.requireInitialIntact();
-            if (!decision.events().isEmpty()) {
-                try {
-                    return append(decider, streams, call, view, decision);
-                } catch (ConflictException e) {
-                    if (attempt >= ATTEMPTS) {
-                        throw e;
-                    }
-                }
-                turns.awaitTurn(firstChanged(streams, view).orElse(writeTo));
-                wanted = latest(streams);
-                continue;
-            }
-            turns.pass(); // a command without events causes no conflict
-            wanted = latest(streams);
-            if (wanted.equals(view.versions())) {
-                long version = lookup.lastVersion(writeTo);
-                earlier = findEarlierOutcome(decider, streams, call);
-                if (earlier != null) {
-                    return earlier;
-                }
-                if (decision.rejection() != null) {
-                    throw decision.rejection();
-                }
-                return new Outcome<>(
-                        intact.get().state(),
-                        PositionedEventList.none(events, writeTo, version, view.events()),
-                        version,
-                        /* repeated= */ false);
-            }
+        if (streams.contains(writeTo)) {
+            retries.awaitFirstTurn(writeTo);
         }
-    }
-
-    /** Returns a stream that has changed. Sorting makes competing commands choose the same one. */
-    private Optional<String> firstChanged(List<String> streams, CombinedState<?, E> view) {
-        return latest(streams).entrySet().stream()
-                .filter(last -> !last.getValue().equals(view.versions().get(last.getKey())))
-                .map(Map.Entry::getKey)
-                .min(Comparator.naturalOrder());
+        Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
+        if (earlier != null) {
+            return earlier;
+        }
+        CombinedState<S, E> view = load(decider, streams, reads, Long.MAX_VALUE);
+        AggregateState<S> known = new AggregateState<>(view.state(), -1);
+        Supplier<AggregateState<S>> intact =
+                () ->
+                        known.isIntact() && known.image().claim()
+                                ? known
+                                : new AggregateState<>(replay(decider, view.events()), -1);
+        Decision<S, E> decision =
+                Decision.of(decider, mutations, events.types(), known, call.command, intact);
+        mutations.requireInitialIntact();
+        if (!decision.events().isEmpty()) {
+            return append(decider, streams, call, view, decision, retries);
+        }
+        retries.requireCurrent(reads);
+        long version = lookup.lastVersion(writeTo);
+        earlier = findEarlierOutcome(decider, streams, call);
+        if (earlier != null) {
+            return earlier;
+        }
+        if (decision.rejection() != null) {
+            throw decision.rejection();
+        }
+        return new Outcome<>(
+                intact.get().state(),
+                PositionedEventList.none(events, writeTo, version, view.events()),
+                version,
+                /* repeated= */ false);
     }
 
     /**
@@ -155,8 +126,8 @@ public final class Boundary<E> {
             return null;
         }
         InitialStateMutationGuard<S> mutations = new InitialStateMutationGuard<>(decider.initial());
-        CombinedState<S, E> before =
-                load(decider, streams, latest(streams), earlier.firstSequence());
+        ReadSet reads = new ReadSet(dispatcher, ReadSet.latest(dispatcher, streams));
+        CombinedState<S, E> before = load(decider, streams, reads, earlier.firstSequence());
         call.requireRepeats(
                 earlier,
                 decider,
@@ -175,13 +146,8 @@ public final class Boundary<E> {
                 /* repeated= */ true);
     }
 
-    /**
-     * A state, and what it was built from.
-     *
-     * @param versions the last version of each stream; -1 if empty
-     */
-    private record CombinedState<S, E>(
-            S state, Map<String, Long> versions, List<Recorded<E>> events) {
+    /** A state, and what it was built from. */
+    private record CombinedState<S, E>(S state, ReadSet reads, List<Recorded<E>> events) {
         /** Returns the sequence of the last event, or -1 if there is none. */
         long lastSequence() {
             return events.isEmpty() ? -1 : events.get(events.size() - 1).sequence();
@@ -198,18 +164,14 @@ public final class Boundary<E> {
 
     /** Builds the state from the events before {@code endSequence}. */
     private <S> CombinedState<S, E> load(
-            Decider<?, S, E> decider,
-            List<String> streams,
-            Map<String, Long> wanted,
-            long endSequence) {
-        Map<String, Long> versions = new LinkedHashMap<>();
+            Decider<?, S, E> decider, List<String> streams, ReadSet reads, long endSequence) {
         List<Recorded<E>> all = new ArrayList<>();
         for (String stream : new LinkedHashSet<>(streams)) {
-            versions.put(stream, read(stream, wanted.getOrDefault(stream, -1L), all));
+            all.addAll(reads.read(events, stream, ReadSet.OnExpired.FAIL));
         }
         all.removeIf(event -> event.sequence() >= endSequence);
         all.sort(Comparator.comparingLong(Recorded::sequence));
-        return new CombinedState<>(replay(decider, all), versions, all);
+        return new CombinedState<>(replay(decider, all), reads, all);
     }
 
     private <S> S replay(Decider<?, S, E> decider, List<Recorded<E>> all) {
@@ -222,49 +184,20 @@ public final class Boundary<E> {
         return state;
     }
 
-    /**
-     * Adds the events of the stream's current generation to {@code all}, waiting until the node has
-     * caught up with {@code version}. Returns the stream's last version, or -1.
-     */
-    private long read(String stream, long version, List<Recorded<E>> all) {
-        // The replayed state is the size of the list, so a restarted read drops its earlier events.
-        Integer before = all.size();
-        BiFunction<Integer, Recorded<E>, Integer> add =
-                (count, event) -> {
-                    all.subList(count, all.size()).clear();
-                    all.add(event);
-                    return count + 1;
-                };
-        AggregateState<Integer> read =
-                new StreamReplayer<Integer, E>(
-                                from -> events.read(stream).current().from(from).cursor(),
-                                dispatcher,
-                                stream,
-                                () -> before,
-                                add,
-                                unused -> null)
-                        .catchUp(new AggregateState<>(before, -1), version);
-        all.subList(read.state(), all.size()).clear();
-        return read.version();
-    }
-
-    private Map<String, Long> latest(List<String> streams) {
-        Map<String, Long> versions = new LinkedHashMap<>();
-        streams.forEach(stream -> versions.put(stream, lookup.lastVersion(stream)));
-        return versions;
-    }
-
     /** Stores the events. Another call with the same id may have done so since the lookup. */
     private <C, S> Outcome<S, E> append(
             Decider<C, S, E> decider,
             List<String> streams,
             CommandInvocation<C> call,
             CombinedState<S, E> view,
-            Decision<S, E> decision) {
+            Decision<S, E> decision,
+            DecisionRetries retries) {
         List<E> produced = decision.events();
+        Transaction<E> transaction =
+                decision.addTo(events.transaction(call.id), call, ExpectedVersion.any());
         Appended appended;
         try {
-            appended = store(call, view, decision);
+            appended = retries.commit(view.reads(), transaction).orElseThrow();
         } catch (IdConflictException e) {
             Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
             if (earlier == null) {
@@ -273,7 +206,7 @@ public final class Boundary<E> {
             return earlier;
         }
         long version = appended.lastVersion();
-        Long before = view.versions().get(call.stream);
+        Long before = view.reads().versions().get(call.stream);
         if (call.id == null
                 || (appended.lastSequence() > view.lastSequence()
                         && (before == null || version == before + produced.size()))) {
@@ -288,31 +221,12 @@ public final class Boundary<E> {
         if (earlier != null) {
             return earlier;
         }
-        S state =
-                load(decider, streams, view.versions(), Long.MAX_VALUE)
-                        .state(); // the events have expired
+        ReadSet reads = new ReadSet(dispatcher, view.reads().versions());
+        S state = load(decider, streams, reads, Long.MAX_VALUE).state(); // the events have expired
         return new Outcome<>(
                 state,
                 PositionedEventList.none(events, call.stream, version),
                 version,
                 /* repeated= */ true);
-    }
-
-    private Appended store(
-            CommandInvocation<?> call, CombinedState<?, E> view, Decision<?, E> decision) {
-        Transaction<E> transaction = events.transaction(call.id);
-        ExpectedVersion expected = ExpectedVersion.any();
-        for (Map.Entry<String, Long> read : view.versions().entrySet()) {
-            ExpectedVersion same =
-                    read.getValue() < 0
-                            ? ExpectedVersion.empty()
-                            : ExpectedVersion.at(read.getValue());
-            if (read.getKey().equals(call.stream)) {
-                expected = same;
-            } else {
-                transaction.check(read.getKey(), same);
-            }
-        }
-        return decision.addTo(transaction, call, expected).commit();
     }
 }

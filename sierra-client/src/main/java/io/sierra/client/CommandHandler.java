@@ -252,8 +252,8 @@ public final class CommandHandler<C, S, E> {
      * nothing if this handler has no snapshot of the stream, or if a newer snapshot interferes with
      * the comparison.
      *
-     * @throws IllegalStateException if the snapshot differs from the replayed state, or the handler
-     *     has no {@link #snapshots}
+     * @throws IllegalStateException if the snapshot differs from the replayed state, the stream has
+     *     the snapshot of another client's fold, or the handler has no {@link #snapshots}
      * @throws RefusedException if the user lacks permission, or a consumer group has yet to
      *     acknowledge one of the events
      */
@@ -482,16 +482,8 @@ public final class CommandHandler<C, S, E> {
         if (known.isEmpty() || System.nanoTime() - omitIfExistsUntilNanos < 0) {
             return transaction.commit();
         }
-        try {
-            return transaction.ifExists(true).commit();
-        } catch (RefusedException e) {
-            if (!e.code().equals("NOPERM")) {
-                throw e;
-            }
-            Appended appended = transaction.ifExists(false).commit();
-            omitIfExistsUntilNanos = System.nanoTime() + DENIED_NANOS;
-            return appended;
-        }
+        return transaction.commitIfExists(
+                () -> omitIfExistsUntilNanos = System.nanoTime() + DENIED_NANOS);
     }
 
     private EventLookup lookup() {

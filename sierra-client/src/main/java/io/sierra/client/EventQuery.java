@@ -5,21 +5,22 @@ import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.projection.MissedExpiredEventDetector;
 import io.sierra.client.internal.request.CompactScanFormat;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.PartitionTrimCheck;
+import io.sierra.client.internal.request.ScanPage;
 import io.sierra.client.internal.request.ScanTarget;
-import io.sierra.client.resp.RespReader;
-import io.sierra.client.resp.RespValue;
+import io.sierra.client.internal.request.StreamTrimCheck;
+import io.sierra.client.internal.request.TrimCheck;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.argument.TimeArgument;
 import io.sierra.protocol.consumer.BoundedScanOption;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * A query for the events of a stream, a partition or a tag. Iterating runs the query, which fetches
  * events in pages and prefetches one page. Erased events are skipped, except with {@link
  * EventTypes#raw}. Immutable: each option returns a new query.
+ *
+ * <p>If events of the requested range have been trimmed or have expired, the query throws {@link
+ * ExpiredEventsException} where it would return them, unless you call {@link #allowTrimmed}.
  */
 public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private static final int PAGE_EVENTS = 1000;
@@ -47,6 +51,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private List<String> names;
     private @Nullable Appended requiredAppend;
     private boolean isAlwaysCurrent;
+    private boolean allowsTrimmed;
 
     EventQuery(RetryingCommandSender dispatcher, EventTypes<E> types, ScanTarget range) {
         this.dispatcher = dispatcher;
@@ -65,6 +70,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         copy.names = names;
         copy.requiredAppend = requiredAppend;
         copy.isAlwaysCurrent = isAlwaysCurrent;
+        copy.allowsTrimmed = allowsTrimmed;
         change.accept(copy);
         return copy;
     }
@@ -102,17 +108,28 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return with(copy -> copy.names = types.namesOf(type));
     }
 
+    /** Returns the remaining events if others of the range have been trimmed or have expired. */
+    public EventQuery<E> allowTrimmed() {
+        return with(copy -> copy.allowsTrimmed = true);
+    }
+
     /**
      * Delays the read until the node has the given events. Use this to read your own writes with
      * {@linkplain SierraClient.Builder#localReads local reads}. Other reads are current anyway.
      */
     public EventQuery<E> notBefore(Appended appended) {
-        return current().with(copy -> copy.requiredAppend = appended);
+        return with(copy -> {
+            copy.isAlwaysCurrent = true;
+            copy.requiredAppend = appended;
+        });
     }
 
-    /** Keeps a read that the client itself relies on current, even if queries are local. */
+    /**
+     * Marks a read that the client itself relies on. Such a read is current even if queries are
+     * local, and leaves the detection of trimmed events to its caller.
+     */
     EventQuery<E> current() {
-        return with(copy -> copy.isAlwaysCurrent = true);
+        return allowTrimmed().with(copy -> copy.isAlwaysCurrent = true);
     }
 
     /** Runs the query and returns the events lazily. The stream need not be closed. */
@@ -123,17 +140,27 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     /** Runs the query without blocking, and collects all events in a list. */
     public CompletableFuture<List<Recorded<E>>> listAsync() {
         List<Recorded<E>> events = new ArrayList<>();
+        if (limit == 0) {
+            return CompletableFuture.completedFuture(events);
+        }
+        TrimCheck check = newTrimCheck();
         return whenReadable()
                 .thenCompose(ready -> fetch(first(), limit))
-                .thenComposeAsync(page -> collect(page, events));
+                .thenComposeAsync(page -> collect(page, check, events));
     }
 
-    private CompletableFuture<List<Recorded<E>>> collect(Page page, List<Recorded<E>> events) {
-        page.first(limit - events.size()).forEach(event -> events.add(types.read(event)));
-        CompletableFuture<Page> next = fetchAfter(page, limit - events.size());
-        return next == null
-                ? CompletableFuture.completedFuture(events)
-                : next.thenComposeAsync(further -> collect(further, events));
+    private CompletableFuture<List<Recorded<E>>> collect(
+            ScanPage page, TrimCheck check, List<Recorded<E>> events) {
+        check.beforePage(page, limit - events.size());
+        page.upTo(limit - events.size()).forEach(event -> events.add(types.read(event)));
+        CompletableFuture<ScanPage> next = fetchAfter(page, limit - events.size());
+        if (next != null) {
+            return next.thenComposeAsync(further -> collect(further, check, events));
+        }
+        if (events.size() < limit) {
+            check.atEnd();
+        }
+        return CompletableFuture.completedFuture(events);
     }
 
     @Override
@@ -146,57 +173,59 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return new PageCursor();
     }
 
-    /**
-     * One reply to a scan.
-     *
-     * @param events the visible events, without erased events and events of other tags
-     * @param lastVersion the version of the last event, visible or not; -1 if there is none
-     * @param checkpoint the stream checkpoint after the last event, visible or not
-     * @param count the number of events, visible or not
-     * @param next the start of the next page; null on the last page
-     */
-    private record Page(
-            List<StoredEvent> events,
-            boolean hasGaps,
-            long lastVersion,
-            AnchoredCheckpoint checkpoint,
-            long count,
-            @Nullable String next) {
-        private List<StoredEvent> first(long count) {
-            return events.subList(0, (int) Math.min(count, events.size()));
+    private TrimCheck newTrimCheck() {
+        if (allowsTrimmed) {
+            return TrimCheck.NONE;
         }
+        EventLookup lookup = new EventLookup(dispatcher, /* mayScanLocally= */ !isAlwaysCurrent);
+        Instant earliest = since == null ? null : Instant.ofEpochMilli(millis(since));
+        if (range.isStream()) {
+            return new StreamTrimCheck(lookup, range, first(), isBackwards, earliest);
+        }
+        return new PartitionTrimCheck(
+                lookup,
+                range,
+                () -> range.partitionIn(key -> key.hash() % dispatcher.partitions()),
+                isBackwards,
+                earliest,
+                MissedExpiredEventDetector::expiresApplicationEvents);
     }
 
-    /** Fetches the next page (a full one if this page had gaps), or returns null at the end. */
-    private @Nullable CompletableFuture<Page> fetchAfter(Page page, long remaining) {
-        String next = page.next();
+    /** Fetches the next page (a full one if this page hid events), or returns null at the end. */
+    private @Nullable CompletableFuture<ScanPage> fetchAfter(ScanPage page, long remaining) {
+        Long next = page.next();
         return next == null || remaining <= 0
                 ? null
-                : fetch(next, page.hasGaps() ? PAGE_EVENTS : remaining);
+                : fetch(next, page.hasHiddenEvents() ? PAGE_EVENTS : remaining);
     }
 
     private final class PageCursor implements StreamIterator<E> {
+        private final TrimCheck check = newTrimCheck();
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
         private AnchoredCheckpoint checkpoint = AnchoredCheckpoint.START;
         private long count;
-        private @Nullable CompletableFuture<Page> nextPage =
+        private @Nullable CompletableFuture<ScanPage> nextPage =
                 limit == 0 ? null : fetch(first(), limit);
         private long remaining = limit;
 
         @Override
         public boolean hasNext() {
-            CompletableFuture<Page> pending = nextPage;
+            CompletableFuture<ScanPage> pending = nextPage;
             while (!page.hasNext() && pending != null) {
-                Page fetched = dispatcher.await(pending);
-                List<StoredEvent> events = fetched.first(remaining);
+                ScanPage fetched = dispatcher.await(pending);
+                check.beforePage(fetched, remaining);
+                List<StoredEvent> events = fetched.upTo(remaining);
                 remaining -= events.size();
                 pending = fetchAfter(fetched, remaining);
                 nextPage = pending;
                 page = events.iterator();
-                lastVersion = Math.max(lastVersion, fetched.lastVersion());
+                lastVersion = Math.max(lastVersion, fetched.last());
                 checkpoint = checkpoint.max(fetched.checkpoint());
                 count += fetched.count();
+            }
+            if (!page.hasNext() && remaining > 0) {
+                check.atEnd();
             }
             return page.hasNext();
         }
@@ -225,16 +254,30 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         }
     }
 
-    private String first() {
-        Long version = from;
-        if (version != null) {
-            return version.toString();
+    private long first() {
+        if (from != null) {
+            return from;
         }
-        return isBackwards ? "+" : "-";
+        return isBackwards ? ScanPage.NEWEST : 0;
     }
 
-    private CompletableFuture<Page> fetch(String start, long count) {
-        List<Object> words = range.scan(start, isBackwards ? "-" : "+");
+    private CompletableFuture<ScanPage> fetch(long start, long count) {
+        List<Object> words = scan(start, count);
+        RemoteCall.Decoder<ScanPage> decoder =
+                in -> ScanPage.read(in, range, start, isBackwards, this::isVisible);
+        List<Object> checked = new ArrayList<>(words);
+        if (range.isStream() && !allowsTrimmed) {
+            checked.add("CONSISTENT"); // reports trims, but makes any read current
+        }
+        return dispatcher.start(
+                isAlwaysCurrent
+                        ? RemoteCall.read(checked, range.scope(), decoder)
+                        : RemoteCall.query(checked, words, range.scope(), decoder));
+    }
+
+    private List<Object> scan(long start, long count) {
+        String first = isBackwards && start == ScanPage.NEWEST ? "+" : Long.toString(start);
+        List<Object> words = range.scan(first, isBackwards ? "-" : "+");
         words.addAll(List.of("COUNT", Math.min(count, PAGE_EVENTS)));
         if (since != null) {
             words.addAll(List.of("FROMTIME", TimeArgument.of(millis(since))));
@@ -249,10 +292,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             words.addAll(names);
         }
         words.addAll(CompactScanFormat.OPTION);
-        return dispatcher.start(
-                isAlwaysCurrent
-                        ? RemoteCall.read(words, range.scope(), this::readPage)
-                        : RemoteCall.query(words, range.scope(), this::readPage));
+        return words;
     }
 
     /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */
@@ -263,54 +303,14 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return time.isAfter(LAST_TIME) ? Long.MAX_VALUE : time.toEpochMilli();
     }
 
-    private Page readPage(RespReader in) throws IOException {
-        boolean hasMore = false;
-        boolean hasGaps = false;
-        long last = -1;
-        UUID lastId = null;
-        long count = 0;
-        List<StoredEvent> events = new ArrayList<>();
-        String next = null;
-        long fields = in.number();
-        for (long i = 0; i < fields; i++) {
-            switch (in.text()) {
-                case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
-                case "events" -> {
-                    for (long remaining = in.number(); remaining > 0; remaining--) {
-                        StoredEvent event = CompactScanFormat.read(in);
-                        last = range.numberOf(event);
-                        lastId = event.id();
-                        count++;
-                        if (types.isVisible(event) && range.includes(event) && !isHidden(event)) {
-                            events.add(event);
-                        } else {
-                            hasGaps = true;
-                        }
-                    }
-                }
-                case "next" -> next = in.peek() == ':' ? Long.toString(in.number()) : skipped(in);
-                default -> in.skip();
-            }
-        }
-        if (next == null && hasMore && last >= 0) {
-            next = Long.toString(isBackwards ? last - 1 : last + 1);
-        }
-        AnchoredCheckpoint end =
-                lastId == null
-                        ? AnchoredCheckpoint.START
-                        : AnchoredCheckpoint.afterVersion(last, lastId);
-        return new Page(events, hasGaps, last, end, count, hasMore ? next : null);
+    private boolean isVisible(StoredEvent event) {
+        return types.isVisible(event) && range.includes(event) && !isHidden(event);
     }
 
     private boolean isHidden(StoredEvent event) {
         return !range.isStream()
                 && (SystemEventClassifier.isDeadline(event)
                         || types.skips(event, /* prefix= */ ""));
-    }
-
-    private static @Nullable String skipped(RespReader in) throws IOException {
-        in.skip();
-        return null;
     }
 
     private CompletableFuture<Boolean> whenReadable() {

@@ -66,6 +66,15 @@ public final class Metadata {
         return new Metadata(Collections.unmodifiableMap(more));
     }
 
+    Metadata without(String key) {
+        if (!entries().containsKey(key)) {
+            return this;
+        }
+        Map<String, String> fewer = new LinkedHashMap<>(entries());
+        fewer.remove(key);
+        return new Metadata(Collections.unmodifiableMap(fewer));
+    }
+
     /** Returns all entries. Stored values that are not strings are returned as JSON text. */
     public Map<String, String> entries() {
         Map<String, String> known = entries;

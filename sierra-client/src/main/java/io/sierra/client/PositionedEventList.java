@@ -54,7 +54,7 @@ final class PositionedEventList<E> extends AbstractList<E> {
                 .map(PositionedEventList::positionOf);
     }
 
-    private static Appended positionOf(Recorded<?> event) {
+    static Appended positionOf(Recorded<?> event) {
         return new Appended(
                 event.stream(),
                 event.version(),

@@ -218,9 +218,8 @@ final class SealedEventTypes<E> extends EventTypes<E> {
     @Override
     Metadata metadataOf(E event, Metadata given) {
         int version = nameAnnotation(event.getClass()).version();
-        boolean hasVersionKey = given.entries().containsKey(MetadataJsonCodec.EVENT_VERSION);
-        return version == 1 && !hasVersionKey
-                ? given
+        return version == 1
+                ? given.without(MetadataJsonCodec.EVENT_VERSION)
                 : given.with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version));
     }
 
@@ -278,7 +277,7 @@ final class SealedEventTypes<E> extends EventTypes<E> {
                                     nameAnnotation(type).version()));
         }
         try {
-            return codec.decode(upcastPayload(stored.payload(), type, metadata), type);
+            return decode(upcastPayload(stored.payload(), type, metadata), type);
         } catch (RuntimeException e) {
             throw new UnreadableEventException(
                     "%s, %s: %s".formatted(describe(stored), stored.name(), e.getMessage()));
@@ -310,6 +309,22 @@ final class SealedEventTypes<E> extends EventTypes<E> {
 
     @SuppressWarnings("unchecked") // JSON objects have strings as keys
     private Map<String, Object> fieldsOf(byte[] payload) {
-        return codec.decode(payload, Map.class);
+        return decode(payload, Map.class);
+    }
+
+    /**
+     * Decodes a payload without data as an object without fields. The codec comes first, because an
+     * empty payload is valid in some formats.
+     */
+    private <T> T decode(byte[] payload, Class<T> type) {
+        T value = null;
+        try {
+            value = codec.decode(payload, type);
+        } catch (RuntimeException e) {
+            if (payload.length > 0) {
+                throw e;
+            }
+        }
+        return value == null ? codec.decode(codec.encode(new HashMap<>()), type) : value;
     }
 }

@@ -11,8 +11,11 @@ import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -31,6 +34,9 @@ public final class Transaction<E> {
 
     /** True if the caller chose the event ids, so an earlier call may have stored the events. */
     private boolean mayBeRetry;
+
+    /** True if a decision has read the events of the only stream that it appends to. */
+    private boolean updatesOneStream;
 
     private @Nullable AppendRequest append;
     private @Nullable PartitionKey key;
@@ -144,15 +150,21 @@ public final class Transaction<E> {
      *     no tag with the other streams
      */
     public Transaction<E> later(String stream, Later<? extends E> deadline, Metadata metadata) {
+        requireEventBefore("later");
+        setDeadline(stream, deadline, metadata);
+        return this;
+    }
+
+    /** Like {@link #later}, for a decision, which may consist of deadlines alone. */
+    void setDeadline(String stream, Later<? extends E> deadline, Metadata metadata) {
         E event = deadline.event();
-        forDeadline(stream, "later")
+        appendTo(stream)
                 .later(
                         stream,
                         deadline.time(),
                         types.nameOf(event),
                         types.payloadOf(event),
                         types.metadataOf(event, metadataEnricher.apply(metadata)).toBytes());
-        return this;
     }
 
     /**
@@ -163,22 +175,85 @@ public final class Transaction<E> {
      *     no tag with the other streams
      */
     public Transaction<E> cancelLater(String stream) {
-        forDeadline(stream, "cancelLater").cancelLater(stream);
+        requireEventBefore("cancelLater");
+        appendTo(stream).cancelLater(stream);
         return this;
     }
 
-    private AppendRequest forDeadline(String stream, String method) {
+    private void requireEventBefore(String method) {
         if (append == null || append.writes().isEmpty()) {
             throw new IllegalArgumentException(
                     "a deadline is stored with an event: call append before " + method);
         }
-        return appendTo(stream);
     }
 
-    /** Sets whether the stream must already have events. Event ids are not affected. */
-    Transaction<E> ifExists(boolean isRequired) {
-        requireEvents().setIfExists(isRequired);
-        return this;
+    /** Adds an event that is not one of the application's types. */
+    void appendRaw(String stream, RawEvent event) {
+        byte[] metadata = metadataEnricher.apply(Metadata.NONE).toBytes();
+        appendTo(stream)
+                .add(stream, event.name(), ExpectedVersion.any(), event.payload(), metadata);
+    }
+
+    /** Returns the number of events for each stream that gets some. */
+    Map<String, Long> eventCounts() {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        if (append != null) {
+            append.writes().forEach(write -> counts.merge(write.stream(), 1L, Long::sum));
+        }
+        return counts;
+    }
+
+    /** Returns true if the transaction has neither events nor deadlines. */
+    boolean isEmpty() {
+        return append == null || (append.writes().isEmpty() && append.deadlineStreams().isEmpty());
+    }
+
+    /** Returns true if the transaction appends to a stream, or changes its deadline. */
+    boolean changes(String stream) {
+        return eventCounts().containsKey(stream)
+                || (append != null && append.deadlineStreams().contains(stream));
+    }
+
+    /** Makes the commit fail if a stream has changed or was deleted since a decision read it. */
+    void requireUnchanged(ReadSet reads) {
+        Set<String> existing = reads.existing();
+        updatesOneStream =
+                reads.versions().size() == 1
+                        && existing.size() == 1
+                        && existing.equals(eventCounts().keySet());
+        reads.versions().forEach((stream, version) -> appendTo(stream).expect(stream, version));
+        if (!updatesOneStream) {
+            existing.forEach(stream -> check(stream, ExpectedVersion.exists()));
+        }
+    }
+
+    /** Commits after {@link #requireUnchanged}. Returns no position if there are no events. */
+    Optional<Appended> commitDecision() {
+        if (append != null && append.writes().isEmpty()) {
+            var unused = store(append);
+            return Optional.empty();
+        }
+        return Optional.of(updatesOneStream ? commitIfExists(() -> {}) : commit());
+    }
+
+    /**
+     * Commits the events of a single stream on the condition that the stream still has events.
+     * Without the permission for {@code EMAPPEND}, omits the condition and calls {@code onDenied}.
+     */
+    Appended commitIfExists(Runnable onDenied) {
+        AppendRequest request = requireEvents();
+        try {
+            request.setIfExists(true);
+            return commit();
+        } catch (RefusedException e) {
+            if (!e.code().equals("NOPERM")) {
+                throw e;
+            }
+            request.setIfExists(false);
+            Appended appended = commit();
+            onDenied.run();
+            return appended;
+        }
     }
 
     /** Returns the append request. The first call sets the partition key for all streams. */

@@ -9,6 +9,7 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +97,36 @@ public final class TypedEvents<E> {
     /** Starts an idempotent transaction: a retry with the same id returns the original result. */
     public Transaction<E> transaction(@Nullable CommandId id) {
         return new Transaction<>(dispatcher, types, id, metadataEnricher);
+    }
+
+    /**
+     * Runs a decision that reads and writes streams with a common tag, stores its events
+     * atomically, and returns its result. The decision runs again if a stream that it has read
+     * changes first, so it must have no other effects.
+     *
+     * @throws ConflictException if the streams keep changing for ten attempts and until the
+     *     client's timeout
+     * @throws RuntimeException whatever the decision throws; nothing is stored
+     */
+    public <T extends @Nullable Object> T decide(Function<DecisionTransaction<E>, T> decision) {
+        return new DecisionCall<>(this, dispatcher, decision).decide();
+    }
+
+    /**
+     * Runs a decision like {@link #decide}, but only once for a key. The decision's transaction
+     * also stores a receipt, from which the clients of all languages answer a repeated request.
+     *
+     * @param resultClass the class of the result, which the codec must write as JSON. With {@link
+     *     EventTypes#raw}, the class is {@code byte[]}, and the result is JSON in UTF-8
+     * @throws KeyReusedException if the key belongs to a request with another fingerprint
+     * @throws RefusedException with the code {@code ERASED} if the request was completed and its
+     *     receipt is erased
+     * @throws OutcomeUnknownException if the commit got no reply; repeat the call with the same key
+     */
+    public <T extends @Nullable Object> Execution<T> execute(
+            RequestKey key, Class<T> resultClass, Function<DecisionTransaction<E>, T> decision) {
+        return new DecisionCall<>(this, dispatcher, decision)
+                .execute(key, new ResultFormat<T>(types, resultClass));
     }
 
     /**

@@ -170,6 +170,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
                 .getBean(SierraClient.class)
                 .store(EventTypes.raw())
                 .read(stream)
+                .allowTrimmed()
                 .backwards()
                 .limit(1)
                 .stream()

@@ -36,6 +36,18 @@ final class InMemoryConnection {
         private final List<InMemoryScheduledEvent> deadlines = new ArrayList<>();
         private final List<String> cancelled = new ArrayList<>();
         private @Nullable CommandException firstError;
+
+        private PartitionKey key() throws CommandException {
+            if (!appends.isEmpty()) {
+                return appends.get(0).key();
+            } else if (!deadlines.isEmpty()) {
+                return deadlines.get(0).key();
+            } else if (!cancelled.isEmpty()) {
+                return InMemoryEventStore.keyOf(cancelled.get(0), /* named= */ null);
+            }
+            throw new CommandException(
+                    "ERR the in-memory store requires an append or a deadline before EXEC");
+        }
     }
 
     InMemoryConnection(InMemoryEventStore store, Socket client) throws IOException {
@@ -163,11 +175,7 @@ final class InMemoryConnection {
             if (transaction.firstError != null) {
                 throw transaction.firstError;
             }
-            if (events.isEmpty()) {
-                throw new CommandException(
-                        "ERR the in-memory store requires at least one append before EXEC");
-            }
-            PartitionKey key = transaction.appends.get(0).key();
+            PartitionKey key = transaction.key();
             List<InMemoryEvent> stored =
                     store.call(() ->
                             store.appendAlone(

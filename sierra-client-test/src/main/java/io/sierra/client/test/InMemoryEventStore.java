@@ -26,6 +26,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,8 @@ class InMemoryEventStore {
     /** The pending deadline of each stream that has one. */
     private final Map<StreamKey, InMemoryScheduledEvent> deadlines = new LinkedHashMap<>();
 
+    private final LongSupplier clockMillis;
+
     /** How far tests have moved the store's clock ahead. */
     private long advancedMillis;
 
@@ -113,6 +116,15 @@ class InMemoryEventStore {
     }
 
     InMemoryEventStore(int partitionCount) {
+        this(partitionCount, () -> System.currentTimeMillis());
+    }
+
+    InMemoryEventStore(LongSupplier clockMillis) {
+        this(DEFAULT_PARTITIONS, clockMillis);
+    }
+
+    private InMemoryEventStore(int partitionCount, LongSupplier clockMillis) {
+        this.clockMillis = clockMillis;
         for (int i = 0; i < partitionCount; i++) {
             partitions.add(new InMemoryEventLog());
         }
@@ -178,7 +190,7 @@ class InMemoryEventStore {
     }
 
     long nowMillis() {
-        return System.currentTimeMillis() + advancedMillis;
+        return clockMillis.getAsLong() + advancedMillis;
     }
 
     /** Moves the clock ahead, and returns the new time. */
@@ -219,7 +231,7 @@ class InMemoryEventStore {
                 throw conflict(stored);
             }
         }
-        if (known.size() == events.size()) {
+        if (!events.isEmpty() && known.size() == events.size()) {
             return known;
         }
         if (!known.isEmpty()) {

@@ -49,7 +49,8 @@ final class InMemoryReadHandler {
             case "ESCAN" -> {
                 String stream = words.next("stream id");
                 InMemoryScanCommand scan = new InMemoryScanCommand(words, /* ofStream= */ true);
-                scan.answer(store.log(stream, InMemoryEventStore.keyOf(stream, scan.key())), out);
+                PartitionKey key = InMemoryEventStore.keyOf(stream, scan.key());
+                scan.answer(store.log(stream, key), key, out);
             }
             case "EPSCAN" -> {
                 int partition = words.partition(store);
@@ -75,16 +76,28 @@ final class InMemoryReadHandler {
         }
     }
 
-    /** Executes {@code ESLIFE stream [PARTITION_KEY uuid]}. */
+    /** Executes {@code ESLIFE stream [PARTITION_KEY uuid] [WITH TRIMMED]}. */
     private void generation(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String stream = words.next("stream id");
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
+        boolean withTrimmed = words.skipIf("WITH");
+        if (withTrimmed && !words.skipIf("TRIMMED")) {
+            throw words.unexpected("TRIMMED");
+        }
         words.requireEnd();
         InMemoryEventLog log = store.log(stream, InMemoryEventStore.keyOf(stream, named));
-        out.map(4).simple("begins").number(log.generationStart());
+        writeBounds(log, out.map(withTrimmed ? 5 : 4));
+        out.simple("can_expire").bool(store.canExpire());
+        if (withTrimmed) {
+            last(log.latestRemovedMillis(), out.simple("latest_trimmed_time"));
+        }
+    }
+
+    /** Writes the three fields that describe the versions of a stream. */
+    static void writeBounds(InMemoryEventLog log, ReplyBuilder out) {
+        out.simple("begins").number(log.generationStart());
         last(log.isEmpty() ? -1 : log.firstFrom(0), out.simple("first_version"));
         last(log.end() - 1, out.simple("last_version"));
-        out.simple("can_expire").bool(store.canExpire());
     }
 
     private static void last(long last, ReplyBuilder out) {

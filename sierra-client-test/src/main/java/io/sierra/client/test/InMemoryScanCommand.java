@@ -30,6 +30,7 @@ final class InMemoryScanCommand {
     private int previewBytes = -1;
     private List<String> fields = List.of();
     private boolean isSelective;
+    private boolean isConsistent;
 
     InMemoryScanCommand(ArgumentParser words, boolean ofStream) throws CommandException {
         this.ofStream = ofStream;
@@ -77,6 +78,8 @@ final class InMemoryScanCommand {
             count = words.number("number after COUNT");
         } else if (ofStream && words.skipIf("PARTITION_KEY")) {
             key = words.key();
+        } else if (ofStream && words.skipIf("CONSISTENT")) {
+            isConsistent = true;
         } else if (words.skipIf("FIELDS")) {
             fields = readFields(words);
         } else if (words.skipIf("PREVIEW")) {
@@ -120,11 +123,24 @@ final class InMemoryScanCommand {
         return key;
     }
 
-    /** Scans the log of a stream or partition, and writes one page as the reply. */
-    void answer(InMemoryEventLog events, ReplyBuilder out) {
+    /** Scans the log of a stream, and writes one page as the reply. */
+    void answer(InMemoryEventLog stream, PartitionKey streamKey, ReplyBuilder out) {
+        writePage(stream, /* moreFields= */ isConsistent ? 4 : 0, out);
+        if (isConsistent) {
+            InMemoryReadHandler.writeBounds(stream, out);
+            out.simple("partition_key").simple(streamKey);
+        }
+    }
+
+    /** Scans the log of a partition, and writes one page as the reply. */
+    void answer(InMemoryEventLog partition, ReplyBuilder out) {
+        writePage(partition, /* moreFields= */ 0, out);
+    }
+
+    private void writePage(InMemoryEventLog events, int moreFields, ReplyBuilder out) {
         List<InMemoryEvent> page = new ArrayList<>();
         long next = read(events, page);
-        out.map(isSelective ? 3 : 2).simple("has_more").bool(next != NO_MORE);
+        out.map((isSelective ? 3 : 2) + moreFields).simple("has_more").bool(next != NO_MORE);
         out.simple("events").array(page.size());
         if (fields.isEmpty()) {
             page.forEach(event -> event.writeTo(out, previewBytes));

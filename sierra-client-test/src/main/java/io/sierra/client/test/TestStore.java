@@ -25,6 +25,15 @@ public final class TestStore {
     }
 
     /**
+     * Returns a client of an in-memory store whose clock moves only with {@link #advance}. The
+     * clock of other in-memory stores is the real time plus all advances.
+     */
+    public static SierraClient openFrozen() {
+        long nowMillis = System.currentTimeMillis();
+        return connect(new InMemoryEventStore(() -> nowMillis));
+    }
+
+    /**
      * Moves the clock of a client's in-memory store ahead. The events of the deadlines that become
      * due are stored before this method returns, and new events get the later time.
      *
@@ -50,8 +59,12 @@ public final class TestStore {
         if (nodes != null) {
             return SierraClient.builder().nodes(nodes.split(",", -1)).connect();
         }
+        return connect(new InMemoryEventStore());
+    }
+
+    private static SierraClient connect(InMemoryEventStore store) {
         try {
-            InMemoryServer server = new InMemoryServer();
+            InMemoryServer server = new InMemoryServer(store);
             return SierraClient.builder().nodes(server.address()).onClose(server::close).connect();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

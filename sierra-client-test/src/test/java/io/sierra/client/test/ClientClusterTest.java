@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
@@ -196,11 +197,20 @@ class ClientClusterTest {
                 assertThat(orders.read("s").notBefore(appended)).hasSize(1);
                 RealCluster.await(
                         "the node has the event", () -> orders.read("s").stream().count() == 1);
+                orders.append("t", ExpectedVersion.any(), List.of(PLACED, PLACED));
+                local.trim("t", 1);
+                RealCluster.await(
+                        "the node has the trim",
+                        () -> orders.read("t").allowTrimmed().stream().count() == 1);
+                assertThatThrownBy(() -> orders.read("t").stream().toList())
+                        .isInstanceOf(ExpiredEventsException.class);
 
                 cluster.stop(0);
                 cluster.stop(2);
 
                 assertThat(orders.read("s")).hasSize(1);
+                assertThat(orders.read("s").from(1)).isEmpty();
+                assertThat(orders.read("t").from(1)).hasSize(1);
                 assertThatThrownBy(
                                 () -> current.store(OrderFixture.TYPES).read("s").stream().count())
                         .isInstanceOf(UnavailableException.class);

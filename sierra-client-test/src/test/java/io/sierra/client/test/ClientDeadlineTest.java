@@ -116,6 +116,27 @@ class ClientDeadlineTest {
     }
 
     @Test
+    void clock_isTheRealTimePlusAdvances_unlessFrozen() throws InterruptedException {
+        try (SierraClient running = TestStore.open(/* nodes= */ null);
+                SierraClient frozen = TestStore.openFrozen()) {
+            Instant start = timeOfAppend(frozen);
+            RealCluster.await("the clock runs", () -> timeOfAppend(running).isAfter(start));
+
+            TestStore.advance(running, HOUR);
+            TestStore.advance(frozen, HOUR);
+
+            assertThat(timeOfAppend(running)).isAfter(start.plus(HOUR));
+            assertThat(timeOfAppend(frozen)).isEqualTo(start.plus(HOUR));
+        }
+    }
+
+    private static Instant timeOfAppend(SierraClient client) {
+        TypedEvents<Event> events = client.store(TYPES);
+        events.append("clock", ExpectedVersion.any(), new Billed(1));
+        return events.read("clock").backwards().iterator().next().time();
+    }
+
+    @Test
     void serverAndInMemoryStore_storeDeadlinesAtomicallyAndOnce() throws IOException {
         try (RealServer server = new RealServer();
                 SierraClient real = TestStore.open("127.0.0.1:" + server.address().getPort());

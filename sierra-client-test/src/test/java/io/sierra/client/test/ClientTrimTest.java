@@ -110,7 +110,7 @@ class ClientTrimTest {
     }
 
     private List<Long> versions(String stream) {
-        return raw.read(stream).stream().map(Recorded::version).toList();
+        return raw.read(stream).allowTrimmed().stream().map(Recorded::version).toList();
     }
 
     private void awaitVersions(String stream, Long... versions) throws InterruptedException {
@@ -165,7 +165,7 @@ class ClientTrimTest {
     }
 
     @Test
-    void trim_reportsRemovedRange_andReadsSkipIt() {
+    void trim_reportsRemovedRange_andReadsMaySkipIt() {
         Appended first = append(2);
         append(4);
 
@@ -173,11 +173,11 @@ class ClientTrimTest {
         assertThat(client.trimBefore(STREAM, 3)).isEqualTo(new Trimmed(STREAM, 1, 2, 2));
         assertThat(client.trim(STREAM, 3)).isEqualTo(new Trimmed(STREAM, 0, -1, -1));
 
-        assertThat(orders.read(STREAM).notBefore(first))
+        assertThat(orders.read(STREAM).allowTrimmed().notBefore(first))
                 .extracting(Recorded::version)
                 .containsExactly(3L, 4L, 5L);
-        assertThat(orders.read(STREAM).backwards()).hasSize(3);
-        assertThat(orders.readTag("größe")).hasSize(3);
+        assertThat(orders.read(STREAM).allowTrimmed().backwards()).hasSize(3);
+        assertThat(orders.readTag("größe").allowTrimmed()).hasSize(3);
         assertThatThrownBy(() -> client.trim(STREAM, -1))
                 .hasMessage("keep must not be negative, but got -1");
     }

@@ -73,7 +73,7 @@ class SnapshotTest {
     }
 
     private List<Recorded<RawEvent>> snapshots() {
-        return client.store(EventTypes.raw()).read(STREAM + "~").stream().toList();
+        return client.store(EventTypes.raw()).read(STREAM + "~").allowTrimmed().stream().toList();
     }
 
     /** Sends commands, and waits for the snapshot of the last one. */

@@ -74,6 +74,10 @@ public final class ConflictRetryQueue {
 
         private Participant() {}
 
+        public boolean hasTurn() {
+            return passed != null;
+        }
+
         /** Waits for a turn if other commands take turns on the stream, and returns true if so. */
         public boolean awaitTurnIfContended(String stream) {
             boolean isContended = lastTurns.containsKey(stream);

@@ -183,12 +183,14 @@ public final class SnapshotStore<S> {
     /**
      * Returns the last version that every kind of state has a snapshot for, or -1.
      *
-     * @throws IllegalStateException if the snapshot of this kind differs from the replayed state
+     * @throws IllegalStateException if the snapshot of this kind differs from the replayed state,
+     *     or a fold has a snapshot
      */
     public long verifiedVersion(String stream, S initial, Replay<S> replay) {
         if (!supports(stream)) {
             return -1;
         }
+        snapshotsOf(stream).requireNoFold();
         StreamGeneration generation = new EventLookup(dispatcher).generation(stream);
         long least = Math.max(generation.startVersion(), generation.firstRetained() - 1);
         AggregateState<S> own = search(stream, least, format::decode);

@@ -8,23 +8,28 @@ import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.client.internal.request.StreamTrimmer;
+import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Searches, appends to and trims the stream that holds the snapshots of one aggregate. Command
- * handlers with different state classes may share that stream.
+ * handlers with different state classes, and the folds of other clients, may share that stream.
  */
 final class SnapshotStream {
 
@@ -34,6 +39,7 @@ final class SnapshotStream {
     private static final int PAGE_SNAPSHOTS = 16;
 
     private final RetryingCommandSender dispatcher;
+    private final String aggregate;
     private final String id;
     private final PartitionKey key;
     private final EventQuery<RawEvent> query;
@@ -43,6 +49,7 @@ final class SnapshotStream {
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
             String aggregate) {
         this.dispatcher = dispatcher;
+        this.aggregate = aggregate;
         this.id = SnapshotStreams.of(aggregate);
         this.key = AppendRequest.keyOf(aggregate);
         this.query = rawQuery.apply(ScanTarget.ofStream(id, key));
@@ -50,12 +57,21 @@ final class SnapshotStream {
 
     /** Reads about {@code limit} snapshots, last first, until {@code read} returns a result. */
     <T> @Nullable T search(long limit, Function<StoredSnapshot, @Nullable T> read) {
+        return searchEvents(
+                limit,
+                event -> {
+                    StoredSnapshot stored = StoredSnapshot.of(event);
+                    return stored == null ? null : read.apply(stored);
+                });
+    }
+
+    private <T> @Nullable T searchEvents(
+            long limit, Function<Recorded<RawEvent>, @Nullable T> read) {
         EventQuery<RawEvent> page = query.backwards().limit(1); // usually the last one fits
         for (long left = limit; left > 0; ) {
             long oldest = 0;
             for (Recorded<RawEvent> event : page) {
-                StoredSnapshot stored = StoredSnapshot.of(event);
-                T result = stored == null ? null : read.apply(stored);
+                T result = read.apply(event);
                 if (result != null) {
                     return result;
                 }
@@ -86,22 +102,54 @@ final class SnapshotStream {
         return newest.values();
     }
 
+    /** Returns the snapshots of folds, last first. */
+    private List<FoldSnapshot> foldSnapshots() {
+        List<FoldSnapshot> found = new ArrayList<>();
+        var unused =
+                searchEvents(
+                        Long.MAX_VALUE,
+                        event -> {
+                            FoldSnapshot snapshot = FoldSnapshot.of(event);
+                            if (snapshot != null) {
+                                found.add(snapshot);
+                            }
+                            return null;
+                        });
+        return found;
+    }
+
+    /** Throws if a fold has a snapshot here, because a fold fails once its stream is trimmed. */
+    void requireNoFold() {
+        List<FoldSnapshot> found = foldSnapshots();
+        if (found.isEmpty()) {
+            return;
+        }
+        String fold = found.get(0).fold();
+        List<Long> versions =
+                found.stream()
+                        .filter(snapshot -> snapshot.fold().equals(fold))
+                        .map(FoldSnapshot::version)
+                        .toList();
+        throw new IllegalStateException(
+                "stream %s was not trimmed, because the fold %s needs all its events: stop trimming, or retire the fold and run EERASE %s <version> <version> PARTITION_KEY %s for its snapshots %s"
+                        .formatted(aggregate, fold, id, key, versions));
+    }
+
     /** Appends a snapshot, and returns its version in the snapshot stream. */
     long append(ExpectedVersion expected, byte[] payload, Metadata metadata) {
+        return append(expected, payload, Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));
+    }
+
+    private long append(ExpectedVersion expected, byte[] payload, byte[] metadata) {
         AppendRequest append = new AppendRequest(key, /* sendsKey= */ true, /* command= */ null);
-        append.add(
-                id,
-                SnapshotStreams.EVENT_NAME,
-                expected,
-                payload,
-                Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));
+        append.add(id, SnapshotStreams.EVENT_NAME, expected, payload, metadata);
         return dispatcher.call(append.toCall()).versions().get(0);
     }
 
     /**
      * Trims old snapshots if a batch is due. A trim removes a prefix, so the newest snapshot of
-     * another kind is first copied to the end. Does nothing in a store where nothing has expired
-     * yet, because the first trim changes the format of the store.
+     * another kind or of a fold is first copied to the end. Does nothing in a store where nothing
+     * has expired yet, because the first trim changes the format of the store.
      *
      * @param last the version of the snapshot that was just appended
      */
@@ -113,20 +161,13 @@ final class SnapshotStream {
         StreamGeneration generation = dispatcher.await(StreamGeneration.of(dispatcher, id, key));
         if (!generation.expiryEnabled()
                 || end - generation.firstRetained() < TRIM_BATCH
-                || at(last).isEmpty()) { // a node that lags may not show every kind
+                || at(last) == null) { // a node that lags may not show every kind
             return;
         }
         long tail = last;
-        for (StoredSnapshot kept : newestOfEachKind()) {
-            long version = kept.event().version();
+        for (long version : versionsToKeep()) {
             if (version < end) {
-                tail = append(ExpectedVersion.at(tail), kept.payload(), kept.event().metadata());
-                if (at(version).stream().anyMatch(source -> StoredSnapshot.of(source) == null)) {
-                    // The original was erased meanwhile, and its copy must not bring it back.
-                    var unused =
-                            new StreamEraser(dispatcher, key, StreamTrimmer.newId())
-                                    .erase(id, tail, tail);
-                }
+                tail = copy(version, tail);
             }
         }
         var unused =
@@ -135,9 +176,40 @@ final class SnapshotStream {
                                 .start(StreamTrimmer.newId(), "BEFORE", end));
     }
 
-    private List<Recorded<RawEvent>> at(long version) {
-        return query.from(version).limit(1).stream()
-                .filter(event -> event.version() == version)
-                .toList();
+    private List<Long> versionsToKeep() {
+        List<Long> versions = new ArrayList<>();
+        newestOfEachKind().forEach(kept -> versions.add(kept.event().version()));
+        Set<List<String>> kinds = new HashSet<>();
+        for (FoldSnapshot snapshot : foldSnapshots()) {
+            if (kinds.add(snapshot.kind())) {
+                versions.add(snapshot.version());
+            }
+        }
+        return versions;
+    }
+
+    /**
+     * Appends a snapshot again after the version {@code tail}, and returns the new last version.
+     * The copy has the original's bytes, because {@link Metadata} turns numbers into strings.
+     */
+    private long copy(long version, long tail) {
+        StoredEvent original = at(version);
+        if (original == null || original.isErased()) {
+            return tail;
+        }
+        long copy = append(ExpectedVersion.at(tail), original.payload(), original.metadata());
+        StoredEvent afterwards = at(version);
+        if (afterwards != null && afterwards.isErased()) {
+            // The original was erased meanwhile, and its copy must not bring it back.
+            var unused =
+                    new StreamEraser(dispatcher, key, StreamTrimmer.newId()).erase(id, copy, copy);
+        }
+        return copy;
+    }
+
+    private @Nullable StoredEvent at(long version) {
+        StoredEvent event =
+                new EventLookup(dispatcher).firstFrom(ScanTarget.ofStream(id, key), version);
+        return event != null && event.version() == version ? event : null;
     }
 }

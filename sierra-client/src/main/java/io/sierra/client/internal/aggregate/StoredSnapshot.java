@@ -23,8 +23,11 @@ record StoredSnapshot(
     /** The state class of a handler without upcasts, which thus succeeds no other handler. */
     static final String ORIGIN = "origin";
 
-    /** Returns null if the event is erased or is not a snapshot. */
+    /** Returns null if the event is erased or is not the snapshot of a command handler. */
     static @Nullable StoredSnapshot of(Recorded<RawEvent> event) {
+        if (FoldSnapshot.of(event) != null) {
+            return null;
+        }
         Map<String, String> metadata = event.metadata().entries();
         try {
             return new StoredSnapshot(

@@ -2,6 +2,7 @@ package io.sierra.client.internal.codec;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
 /** Reads and writes metadata: JSON objects of strings. Other values are read as their JSON text. */
 public final class MetadataJsonCodec {
@@ -24,6 +25,16 @@ public final class MetadataJsonCodec {
     }
 
     public static String write(Map<String, String> entries) {
+        return write(entries, MetadataJsonCodec::quote);
+    }
+
+    /** Writes an object whose values are already JSON texts. */
+    public static String writeVerbatim(Map<String, String> entries) {
+        return write(entries, (value, json) -> json.append(value));
+    }
+
+    private static String write(
+            Map<String, String> entries, BiConsumer<String, StringBuilder> writeValue) {
         StringBuilder json = new StringBuilder("{");
         entries.forEach((key, value) -> {
             if (json.length() > 1) {
@@ -31,7 +42,7 @@ public final class MetadataJsonCodec {
             }
             quote(key, json);
             json.append(':');
-            quote(value, json);
+            writeValue.accept(value, json);
         });
         return json.append('}').toString();
     }
@@ -53,22 +64,30 @@ public final class MetadataJsonCodec {
 
     /** Parses a JSON object. Returns an empty map if the text is not a valid object. */
     public static Map<String, String> read(String text) {
-        MetadataJsonCodec json = new MetadataJsonCodec(text);
+        return read(text, /* unquotes= */ true);
+    }
+
+    /** Like {@link #read}, but returns strings as JSON text too. */
+    public static Map<String, String> readVerbatim(String text) {
+        return read(text, /* unquotes= */ false);
+    }
+
+    private static Map<String, String> read(String text, boolean unquotes) {
         try {
-            return json.object();
-        } catch (IllegalArgumentException | StringIndexOutOfBoundsException e) {
+            return new MetadataJsonCodec(text).object(unquotes);
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             return Map.of();
         }
     }
 
-    private Map<String, String> object() {
+    private Map<String, String> object(boolean unquotes) {
         Map<String, String> entries = new LinkedHashMap<>();
         expect('{');
         if (next() != '}') {
             do {
                 String key = string();
                 expect(':');
-                entries.put(key, next() == '"' ? string() : raw());
+                entries.put(key, next() == '"' && unquotes ? string() : raw());
             } while (next() == ',' && position++ >= 0);
         }
         expect('}');
@@ -116,7 +135,7 @@ public final class MetadataJsonCodec {
         };
     }
 
-    /** Reads a non-string value as text, up to the comma or brace that follows it. */
+    /** Reads a value as text, up to the comma or brace that follows it. */
     private String raw() {
         int start = position;
         int depth = 0;

@@ -161,6 +161,8 @@ final class PipelinedConnection {
                 add(next, READWRITE);
                 add(next, next.call().command);
                 add(next, READONLY);
+            } else if (opened != null) {
+                add(next, next.call().commandIn(opened.readMode()));
             } else {
                 add(next, next.call().command);
             }
@@ -351,7 +353,7 @@ final class PipelinedConnection {
                                 ? pending.round().failureOf(next.call())
                                 : null;
                 if (failure == null) {
-                    add(next, next.call().command);
+                    add(next, next.call().commandIn(mode));
                 } else {
                     rejected.put(next, failure);
                 }

@@ -53,6 +53,9 @@ public final class RemoteCall<T> {
     /** True if the result goes to the application, so that {@link ReadMode} lets it be local. */
     boolean isQuery;
 
+    /** Replaces the command on a connection that reads locally. Set before the call starts. */
+    private byte @Nullable [] localCommand;
+
     /** True if the server may hold the call for several seconds. Set before the call starts. */
     boolean mayWait;
 
@@ -136,6 +139,14 @@ public final class RemoteCall<T> {
         return call;
     }
 
+    /** Like {@link #query}, but sends {@code localWords} if the connection reads locally. */
+    public static <T> RemoteCall<T> query(
+            List<Object> words, List<Object> localWords, int scope, Decoder<T> decoder) {
+        RemoteCall<T> call = query(words, scope, decoder);
+        call.localCommand = RespConnection.encode(localWords);
+        return call;
+    }
+
     /** Returns the call for a command of the application. */
     public static RemoteCall<RespValue> raw(List<Object> words, int keyHash) {
         RemoteCall<RespValue> call = of(words, keyHash, RespReader::read);
@@ -145,6 +156,10 @@ public final class RemoteCall<T> {
                         && !"CONSISTENT".equals(words.get(words.size() - 1));
         call.isQuery = true;
         return call;
+    }
+
+    byte[] commandIn(ReadMode mode) {
+        return mode.isLocal() && localCommand != null ? localCommand : command;
     }
 
     boolean isAppend() {

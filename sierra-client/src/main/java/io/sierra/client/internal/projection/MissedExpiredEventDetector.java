@@ -123,6 +123,14 @@ public final class MissedExpiredEventDetector {
         }
     }
 
+    /** Returns true if a tombstone is a gap for a reader of all streams. */
+    public static boolean expiresApplicationEvents(StoredEvent tombstone) {
+        NavigableMap<Long, Expiry> found = new TreeMap<>();
+        new MissedExpiredEventDetector((start, visitor) -> {}, StreamPrefixes.ALL, /* start= */ 0)
+                .read(tombstone, /* position= */ 0, found);
+        return !found.isEmpty();
+    }
+
     private static long number(Map<String, String> fields, String name) {
         return Long.parseLong(fields.getOrDefault(name, "-1"));
     }

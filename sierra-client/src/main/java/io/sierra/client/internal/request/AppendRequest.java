@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
@@ -135,9 +136,17 @@ public final class AppendRequest {
     }
 
     public void cancelLater(String stream) {
-        deadlines.put(
-                stream,
-                RespConnection.encode(List.of("ELATER", "NEVER", stream, "PARTITION_KEY", key)));
+        List<Object> words =
+                new ArrayList<>(List.of("ELATER", "NEVER", stream, "PARTITION_KEY", key));
+        if (command == null) { // without events, nothing else identifies a retry
+            words.addAll(List.of("EVENT_ID", newId(stream, DEADLINE_INDEX)));
+        }
+        deadlines.put(stream, RespConnection.encode(words));
+    }
+
+    /** Returns the streams whose deadline is set or cancelled. */
+    public Set<String> deadlineStreams() {
+        return deadlines.keySet();
     }
 
     public void add(Write write) {
@@ -147,6 +156,26 @@ public final class AppendRequest {
     /** Adds a precondition on another stream with the same partition key. */
     public void check(String stream, ExpectedVersion expected) {
         checks.add(new Check(stream, expected));
+    }
+
+    /**
+     * Requires a stream's last version, or -1 for none. Replaces the expected versions of the
+     * stream's events, or adds a precondition if there are none.
+     */
+    public void expect(String stream, long lastVersion) {
+        long version = lastVersion;
+        for (int i = 0; i < writes.size(); i++) {
+            if (writes.get(i).stream().equals(stream)) {
+                writes.set(i, writes.get(i).expecting(exactly(version++)));
+            }
+        }
+        if (version == lastVersion) {
+            check(stream, exactly(version));
+        }
+    }
+
+    private static ExpectedVersion exactly(long lastVersion) {
+        return lastVersion < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(lastVersion);
     }
 
     /** Sets whether the stream must have events. Only for a single stream without preconditions. */
@@ -210,7 +239,8 @@ public final class AppendRequest {
     /** Encodes one command, or one per event if a stream id could be mistaken for an option. */
     private List<byte[]> commands() {
         boolean sendsIfExists = ifExists && deadlines.isEmpty(); // not allowed inside MULTI
-        if ((writes.size() == 1 && !sendsIfExists)
+        if (writes.isEmpty()
+                || (writes.size() == 1 && !sendsIfExists)
                 || writes.stream().skip(1).anyMatch(AppendRequest::looksLikeOption)) {
             return writes.stream().map(this::commandOf).toList();
         }
@@ -298,10 +328,10 @@ public final class AppendRequest {
             in.skip();
         }
         List<Long> versions = new ArrayList<>(writes.size());
-        for (int left = appends; left > 1; left--) {
-            var unused = read(in, versions);
+        Result result = new Result(/* partition= */ -1, /* lastSequence= */ -1, versions);
+        for (int left = appends; left > 0; left--) {
+            result = read(in, versions);
         }
-        Result result = read(in, versions);
         for (int left = deadlineCount; left > 0; left--) {
             in.skip();
         }

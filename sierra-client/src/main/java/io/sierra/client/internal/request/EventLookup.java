@@ -2,6 +2,7 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.Appended;
 import io.sierra.client.IdConflictException;
+import io.sierra.client.SierraException;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
@@ -9,8 +10,10 @@ import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.BoundedScanOption;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.SystemStreams;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -27,6 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Looks up single events, stream versions and stream generations. */
 public final class EventLookup {
@@ -40,9 +44,20 @@ public final class EventLookup {
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
     private final RetryingCommandSender dispatcher;
+    private final boolean mayScanLocally;
 
     public EventLookup(RetryingCommandSender dispatcher) {
+        this(dispatcher, /* mayScanLocally= */ false);
+    }
+
+    /**
+     * Creates a lookup on behalf of a query.
+     *
+     * @param mayScanLocally lets {@link #firstFrom} and {@link #scanTombstones} use local reads
+     */
+    public EventLookup(RetryingCommandSender dispatcher, boolean mayScanLocally) {
         this.dispatcher = dispatcher;
+        this.mayScanLocally = mayScanLocally;
     }
 
     /** Returns the event with this id, if the node has it. */
@@ -69,6 +84,21 @@ public final class EventLookup {
     public boolean hasVersion(String stream, long version) {
 
         return scanFindsEvents(ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)), version);
+    }
+
+    /** Returns the first event at or after a version or sequence, even an erased one, or null. */
+    public @Nullable StoredEvent firstFrom(ScanTarget log, long number) {
+        List<Object> words = log.scan(Long.toString(number), "+");
+        words.addAll(List.of("COUNT", 1));
+        List<StoredEvent> events = dispatcher.await(startScan(words, log.scope())).events();
+        return events.isEmpty() ? null : events.get(0);
+    }
+
+    private CompletableFuture<Page> startScan(List<Object> words, int scope) {
+        return dispatcher.start(
+                mayScanLocally
+                        ? RemoteCall.query(words, scope, EventLookup::readPage)
+                        : RemoteCall.read(words, scope, EventLookup::readPage));
     }
 
     private boolean scanFindsEvents(ScanTarget log, long number) {
@@ -131,10 +161,7 @@ public final class EventLookup {
         for (int count = 1; ; count = TOMBSTONES_PER_PAGE) { // usually no tombstone is new
             List<Object> words = tombstones.scan(newest, "-");
             words.addAll(List.of("COUNT", count));
-            Page page =
-                    dispatcher
-                            .start(RemoteCall.read(words, partition, EventLookup::readPage))
-                            .get(timeoutMillis, TimeUnit.MILLISECONDS);
+            Page page = startScan(words, partition).get(timeoutMillis, TimeUnit.MILLISECONDS);
             long version = 0;
             for (StoredEvent tombstone : page.events()) {
                 if (tombstone.sequence() < start) {
@@ -147,6 +174,20 @@ public final class EventLookup {
                 return;
             }
             newest = Long.toString(version - 1);
+        }
+    }
+
+    /** Visits the tombstones with the client's timeout and exceptions. */
+    void scanTombstones(int partition, long start, Consumer<StoredEvent> visitor) {
+        try {
+            scanTombstones(partition, start, Long.MAX_VALUE, visitor);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new UnavailableException("interrupted while reading tombstones");
+        } catch (ExecutionException | TimeoutException e) {
+            throw e.getCause() instanceof SierraException failure
+                    ? failure
+                    : new IllegalStateException(e);
         }
     }
 
@@ -187,6 +228,19 @@ public final class EventLookup {
                 StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream)));
     }
 
+    /** Returns the latest timestamp of a stream's trimmed events, or null if it is unknown. */
+    @Nullable Instant latestTrimmedTime(String stream) {
+        PartitionKey key = AppendRequest.keyOf(stream);
+        List<Object> words = List.of("ESLIFE", stream, "PARTITION_KEY", key, "WITH", "TRIMMED");
+        long millis = dispatcher.call(RemoteCall.read(words, key.hash(), EventLookup::readTrimmed));
+        return millis < 0 ? null : Instant.ofEpochMilli(millis);
+    }
+
+    private static long readTrimmed(RespReader in) throws IOException {
+        RespValue time = in.read().asDictionary().get("latest_trimmed_time");
+        return time instanceof RespValue.Int millis ? millis.value() : -1;
+    }
+
     /** Returns true if the event that was stored at this sequence has expired. */
     public boolean hasExpired(String stream, int partition, long sequence) {
 
@@ -195,7 +249,8 @@ public final class EventLookup {
                 && generation(stream).expiryEnabled();
     }
 
-    private static long readVersion(RespReader in) throws IOException {
+    /** Reads a version or sequence, with -1 for null. */
+    static long readVersion(RespReader in) throws IOException {
         if (in.peek() == ':') {
             return in.number();
         }

@@ -75,7 +75,11 @@ public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, in
 
     /** Returns false for events of other tags, which the server does not filter out. */
     public boolean includes(StoredEvent event) {
-        return isStream() || key == null || AppendRequest.keyOf(event.stream()).equals(key);
+        return includes(event.stream());
+    }
+
+    boolean includes(String streamId) {
+        return isStream() || key == null || AppendRequest.keyOf(streamId).equals(key);
     }
 
     /** Returns the partition of the events, given a function that maps keys to partitions. */

@@ -34,10 +34,19 @@ public record StreamGeneration(long startVersion, long firstRetained, boolean ex
         if (!reply.get("can_expire").equals(new RespValue.Bool(true))) {
             return UNTRIMMED; // any gap is then data loss that an operator has accepted
         }
-        long end = reply.get("last_version") instanceof RespValue.Int last ? last.value() + 1 : 0;
-        long firstRetained =
-                reply.get("first_version") instanceof RespValue.Int first ? first.value() : end;
-        return new StreamGeneration(
-                reply.number("begins"), firstRetained, /* expiryEnabled= */ true);
+        return ofBounds(
+                reply.number("begins"),
+                versionIn(reply, "first_version"),
+                versionIn(reply, "last_version"));
+    }
+
+    private static long versionIn(RespValue.Dictionary reply, String field) throws IOException {
+        return reply.get(field) instanceof RespValue.Int version ? version.value() : -1;
+    }
+
+    /** Converts the fields of a reply, with -1 for null. */
+    static StreamGeneration ofBounds(long begins, long firstVersion, long lastVersion) {
+        long firstRetained = firstVersion < 0 ? lastVersion + 1 : firstVersion;
+        return new StreamGeneration(begins, firstRetained, /* expiryEnabled= */ true);
     }
 }
