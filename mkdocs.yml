@@ -182,6 +182,7 @@ nav:
       - reference/checkpoints.md
       - reference/consumer-groups.md
       - reference/kafka.md
+      - reference/client-conventions.md
       - reference/clients.md
       - reference/java-client.md
       - reference/spring-configuration.md
