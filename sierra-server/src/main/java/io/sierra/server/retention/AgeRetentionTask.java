@@ -16,9 +16,11 @@ import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.erase.DisposableStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.read.EventFieldCopier;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ListedStream;
@@ -232,7 +234,11 @@ final class AgeRetentionTask {
                             except,
                             before.end,
                             end,
-                            latestMillis);
+                            new TrimTombstoneMetadata(
+                                    latestMillis,
+                                    /* previousNumber= */ -1,
+                                    /* isByAge= */ false,
+                                    expiring.eventsEnd));
             Command.Append append =
                     new Command.Append(Tombstone.keyOf(task.partitionId), tombstone);
             if (!streamsNeededByGroups(task).equals(grouped)
@@ -433,6 +439,7 @@ final class AgeRetentionTask {
     private static final class ExpiryCandidates {
         private final long nowMillis;
         private long events;
+        private long eventsEnd;
         private long latestMillis = TrimTombstoneMetadata.UNKNOWN;
 
         /**
@@ -448,6 +455,9 @@ final class AgeRetentionTask {
 
         void add(EventView event, boolean hasReasons) {
             events++;
+            if (!DisposableStreams.contain(EventFieldCopier.streamIdOf(event))) {
+                eventsEnd = event.partitionSequence() + 1;
+            }
             long millis = TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
             if (millis <= nowMillis && !hasReasons) {
                 latestMillis = Math.max(latestMillis, millis);

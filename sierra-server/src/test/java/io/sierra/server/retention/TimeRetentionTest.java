@@ -98,6 +98,23 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void completePoll_failsOnlyIfThePolicyHasExpiredAnUnreadEvent() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.append("t-{a}", 1);
+        String token = calls.ok("EFEED STREAMPREFIX t- COUNT 1").get("token").text();
+        calls.append("t-{a}~", 1);
+        calls.append("other{a}", 1);
+        calls.ok("ETRIM other{a} ALL");
+        endDay();
+        passDays(1);
+        calls.awaitFirst("t-{a}", -1);
+
+        calls.ok("EFEED AFTER " + token + " STREAMPREFIX t- COMPLETE");
+        assertThat(calls.call("EFEED STREAMPREFIX t- COMPLETE").text())
+                .startsWith("EXPIRED events of streams with the prefix 't-' ");
+    }
+
+    @Test
     void removingForeverPolicy_expiresPreviouslyExemptEvents() throws Exception {
         calls.ok("ERETAIN t-* DAYS 1");
         calls.ok("ERETAIN t-{a}-keep FOREVER");

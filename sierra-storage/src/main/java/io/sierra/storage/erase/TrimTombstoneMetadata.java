@@ -13,9 +13,12 @@ import java.util.Map;
  * @param previousNumber version in {@code $erased} of the newest predecessor: a tombstone for the
  *     same stream or prefix that was committed when this one was created. -1 if there was none
  * @param isByAge whether a {@code DAYS} retention policy issued this stream tombstone
+ * @param eventsEnd for a prefix tombstone, whose range can be longer: the sequence after its last
+ *     event outside the {@link DisposableStreams}, 0 if it has none, or {@link #UNKNOWN}
  */
-public record TrimTombstoneMetadata(long latestMillis, long previousNumber, boolean isByAge) {
-    /** Value of {@link #latestMillis} if no time is recorded. */
+public record TrimTombstoneMetadata(
+        long latestMillis, long previousNumber, boolean isByAge, long eventsEnd) {
+    /** Value of {@link #latestMillis} and {@link #eventsEnd} if they are not recorded. */
     public static final long UNKNOWN = -1;
 
     public static final TrimTombstoneMetadata NONE =
@@ -24,6 +27,11 @@ public record TrimTombstoneMetadata(long latestMillis, long previousNumber, bool
     private static final String LATEST = "latest_time";
     private static final String PREVIOUS = "previous";
     private static final String BY_AGE = "by_age";
+    private static final String EVENTS_END = "events_end";
+
+    public TrimTombstoneMetadata(long latestMillis, long previousNumber, boolean isByAge) {
+        this(latestMillis, previousNumber, isByAge, /* eventsEnd= */ UNKNOWN);
+    }
 
     /** Reads the fields from the payload of a tombstone. */
     public static TrimTombstoneMetadata parse(byte[] payload) {
@@ -32,7 +40,8 @@ public record TrimTombstoneMetadata(long latestMillis, long previousNumber, bool
             return new TrimTombstoneMetadata(
                     Long.parseLong(fields.getOrDefault(LATEST, "-1")),
                     Long.parseLong(fields.getOrDefault(PREVIOUS, "-1")),
-                    Boolean.parseBoolean(fields.get(BY_AGE)));
+                    Boolean.parseBoolean(fields.get(BY_AGE)),
+                    Long.parseLong(fields.getOrDefault(EVENTS_END, "-1")));
         } catch (NumberFormatException _) {
             return NONE;
         }
@@ -48,6 +57,9 @@ public record TrimTombstoneMetadata(long latestMillis, long previousNumber, bool
         }
         if (isByAge) {
             json.writeBooleanField(BY_AGE, true);
+        }
+        if (eventsEnd != UNKNOWN) {
+            json.writeNumberField(EVENTS_END, eventsEnd);
         }
     }
 }

@@ -182,6 +182,24 @@ public final class ExpiryTombstoneFactory {
             long firstSequence,
             long endSequence,
             long latestMillis) {
+        return prefix(
+                partitionId,
+                prefix,
+                except,
+                firstSequence,
+                endSequence,
+                new TrimTombstoneMetadata(
+                        latestMillis, /* previousNumber= */ -1, /* isByAge= */ false));
+    }
+
+    /** Creates a prefix tombstone with optional fields. */
+    public static NewEvent prefix(
+            int partitionId,
+            String prefix,
+            List<String> except,
+            long firstSequence,
+            long endSequence,
+            TrimTombstoneMetadata details) {
         Tombstone erasure =
                 new Tombstone(
                         partitionId,
@@ -199,8 +217,7 @@ public final class ExpiryTombstoneFactory {
                         Tombstone.keyOf(partitionId),
                         /* id= */ null,
                         /* user= */ null,
-                        new TrimTombstoneMetadata(
-                                latestMillis, /* previousNumber= */ -1, /* isByAge= */ false))
+                        details)
                 .event();
     }
 }

@@ -87,7 +87,8 @@ final class CompletenessGuard {
                 reader,
                 gap.partitionId(),
                 gap.first(),
-                (tombstone, _) -> {
+                (whole, payload) -> {
+                    Tombstone tombstone = RequiredStreams.narrowed(whole, payload);
                     isFound[0] =
                             tombstone.firstSequence() <= tombstone.lastSequence()
                                     && tombstone.firstSequence() < gap.end()
@@ -108,7 +109,12 @@ final class CompletenessGuard {
             throws IOException {
         Tombstone tombstone =
                 ExpiredEventDetector.findBeforeStart(
-                        from, positions, reader, each -> required.expiredBy(each) != null);
+                        from,
+                        positions,
+                        reader,
+                        (each, payload) ->
+                                required.expiredBy(RequiredStreams.narrowed(each, payload))
+                                        != null);
         if (tombstone != null) {
             throw new RefusedException(expired(required.expiredBy(tombstone)));
         }

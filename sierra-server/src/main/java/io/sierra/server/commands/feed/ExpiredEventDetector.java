@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,12 +113,15 @@ final class ExpiredEventDetector {
      * Returns true if a start by time would have been earlier, had no application event expired.
      */
     static boolean precede(Start from, long[] positions, EventReader reader) throws IOException {
-        return findBeforeStart(from, positions, reader, each -> !each.isBookkeeping()) != null;
+        return findBeforeStart(from, positions, reader, (each, _) -> !each.isBookkeeping()) != null;
     }
 
     /** Returns a selected tombstone without which a start by time would have been earlier. */
     static @Nullable Tombstone findBeforeStart(
-            Start from, long[] positions, EventReader reader, Predicate<Tombstone> isSelected)
+            Start from,
+            long[] positions,
+            EventReader reader,
+            BiPredicate<Tombstone, byte[]> isSelected)
             throws IOException {
         if (!(from instanceof Start.AtTime(long millis))) {
             return null;
@@ -135,7 +137,8 @@ final class ExpiredEventDetector {
                     id,
                     position,
                     (tombstone, payload) -> {
-                        if (isSelected.test(tombstone) && tombstone.firstSequence() < position) {
+                        if (isSelected.test(tombstone, payload)
+                                && tombstone.firstSequence() < position) {
                             long latest = TrimTombstoneMetadata.parse(payload).latestMillis();
                             if (latest >= millis || latest == TrimTombstoneMetadata.UNKNOWN) {
                                 found.add(tombstone);

@@ -52,8 +52,9 @@ final class RequiredExpiryFinder {
                     reader,
                     partitionId,
                     Math.max(readTo, gaps.first()),
-                    (tombstone, _) -> {
-                        add(tombstone, gaps.first());
+                    (tombstone, payload) -> {
+                        explain(tombstone);
+                        add(RequiredStreams.narrowed(tombstone, payload), gaps.first());
                         return true;
                     });
             validFrom = readTo < gaps.first() ? gaps.first() : validFrom;
@@ -67,11 +68,14 @@ final class RequiredExpiryFinder {
         return gaps.end() <= explainedEnd;
     }
 
-    private void add(Tombstone tombstone, long position) {
+    private void explain(Tombstone tombstone) {
         explainedEnd = Math.max(explainedEnd, tombstone.lastSequence() + 1);
         for (Tombstone part : tombstone.byStream()) {
             explainedEnd = Math.max(explainedEnd, part.lastSequence() + 1);
         }
+    }
+
+    private void add(Tombstone tombstone, long position) {
         if (required.expiredBy(tombstone) == null) {
             return;
         }

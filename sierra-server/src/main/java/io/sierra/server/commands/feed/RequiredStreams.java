@@ -3,11 +3,12 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
+import io.sierra.storage.erase.DisposableStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record RequiredStreams(StreamPrefixes prefixes, @Nullable User limits) {
     boolean contain(StreamId stream) {
-        String id = stream.toString();
-        return prefixes.match(id)
-                && !SnapshotStreams.isSnapshotStream(id)
-                && !isExempt(id)
+        return prefixes.match(stream.toString())
+                && !DisposableStreams.contain(stream)
                 && (limits == null || limits.sees(stream));
     }
 
@@ -33,13 +32,13 @@ record RequiredStreams(StreamPrefixes prefixes, @Nullable User limits) {
      * if there are none. Names only what the user may read.
      */
     @Nullable String expiredBy(Tombstone tombstone) {
+        if (tombstone.firstSequence() > tombstone.lastSequence()) {
+            return null;
+        }
         return switch (tombstone.expiry()) {
             case null -> null;
             case Expiry.Trim _ ->
-                    tombstone.firstVersion() <= tombstone.lastVersion()
-                                    && contain(tombstone.streamId())
-                            ? describe(tombstone.streamId())
-                            : null;
+                    contain(tombstone.streamId()) ? describe(tombstone.streamId()) : null;
             case Expiry.Prefix policy ->
                     overlapsWith(policy.prefix())
                             .flatMap(this::readablePartsOf)
@@ -51,6 +50,15 @@ record RequiredStreams(StreamPrefixes prefixes, @Nullable User limits) {
                             .findFirst()
                             .orElse(null);
         };
+    }
+
+    /** Cuts the range of a prefix tombstone after the last event that a consumer can miss. */
+    static Tombstone narrowed(Tombstone tombstone, byte[] payload) {
+        long end =
+                tombstone.expiry() instanceof Expiry.Prefix
+                        ? TrimTombstoneMetadata.parse(payload).eventsEnd()
+                        : TrimTombstoneMetadata.UNKNOWN;
+        return end == TrimTombstoneMetadata.UNKNOWN ? tombstone : tombstone.before(end);
     }
 
     static String describe(StreamId stream) {
@@ -71,13 +79,8 @@ record RequiredStreams(StreamPrefixes prefixes, @Nullable User limits) {
                         .map(part -> new String(part, UTF_8));
     }
 
-    /** Returns true for the id or a prefix of a system stream or of a stream of receipts. */
-    private static boolean isExempt(String stream) {
-        return stream.startsWith("$") || stream.startsWith("request:");
-    }
-
     private static boolean mayExpire(String prefix, List<String> exceptions) {
-        return !isExempt(prefix)
+        return !DisposableStreams.containAllWith(prefix)
                 && exceptions.stream()
                         .filter(pattern -> pattern.endsWith("*"))
                         .noneMatch(pattern ->

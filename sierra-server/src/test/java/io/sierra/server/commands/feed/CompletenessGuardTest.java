@@ -17,9 +17,12 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.SteppedStore;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ScanSkipBudget;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -93,9 +96,39 @@ final class CompletenessGuardTest {
         assertThat(follow("old-", 0)).containsExactly("streams with the prefix 'old-'");
     }
 
-    /** Returns the sequences of the events, followed by the streams that the error names. */
+    @Test
+    void lostEvent_countsAmongUnrelatedGaps() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            append("other-1", 1);
+            append("cart-1", 1);
+        }
+        fixture.store.trimAll(StreamId.of("other-1"));
+        long lost = 2;
+        EventReader real = fixture.store.engine().reader();
+        InvocationHandler reportsLoss =
+                (_, method, arguments) ->
+                        method.getName().equals("findLoss")
+                                        && (long) arguments[1] <= lost
+                                        && lost < (long) arguments[2]
+                                ? new ExpiredRange(lost + 1, lost, List.of())
+                                : method.invoke(real, arguments);
+        EventReader reader =
+                (EventReader)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {EventReader.class},
+                                reportsLoss);
+
+        assertThat(follow(reader, "cart-", 0)).containsExactly("1", "partition 0");
+        assertThat(follow(reader, "cart-", 3)).containsExactly("3", "5");
+    }
+
     private List<String> follow(String prefix, long from) throws IOException {
-        EventReader reader = fixture.store.engine().reader();
+        return follow(fixture.store.engine().reader(), prefix, from);
+    }
+
+    /** Returns the sequences of the events, followed by the streams that the error names. */
+    private List<String> follow(EventReader reader, String prefix, long from) throws IOException {
         EventFilter filter =
                 EventFilterFactory.of(List.of(new byte[] {'E'}), List.of(prefix.getBytes(UTF_8)));
         RequiredStreams required = new RequiredStreams(StreamPrefixes.of(prefix), null);
@@ -117,7 +150,8 @@ final class CompletenessGuardTest {
             try {
                 merger.failAtGap();
             } catch (RefusedException e) {
-                result.add(e.text().replaceAll("EXPIRED events of | have expired.*", ""));
+                result.add(
+                        e.text().replaceAll("EXPIRED events of | (have expired|were lost).*", ""));
                 break;
             }
             token = page.token();

@@ -1,0 +1,18 @@
+package io.sierra.storage.erase;
+
+import io.sierra.protocol.id.SnapshotStreams;
+import io.sierra.protocol.id.StreamId;
+
+/** Defines the streams whose expiry no consumer misses: snapshots, system streams and receipts. */
+public final class DisposableStreams {
+    private DisposableStreams() {}
+
+    public static boolean contain(StreamId stream) {
+        String id = stream.toString();
+        return containAllWith(id) || SnapshotStreams.isSnapshotStream(id);
+    }
+
+    public static boolean containAllWith(String prefix) {
+        return prefix.startsWith("$") || prefix.startsWith("request:");
+    }
+}
