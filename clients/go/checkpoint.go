@@ -57,7 +57,16 @@ func (c *checkpoint) table() string { return checkpointTableIn(c.schema) }
 // read returns the committed token. A missing checkpoint table counts as a missing row.
 func (c *checkpoint) read(ctx context.Context, l *lease) (stored storedToken, err error) {
 	if !c.isFound {
-		if stored.isReadOnly, err = c.find(ctx, l); err != nil || !c.isFound {
+		var currentSchema string
+		if currentSchema, stored.isReadOnly, err = describeServer(l); err != nil {
+			return stored, err
+		}
+		if len(c.tableNames) == 0 {
+			found, err := c.findOnSearchPath(ctx, l, currentSchema)
+			found.isReadOnly = stored.isReadOnly
+			return found, err
+		}
+		if err := c.findBesideTables(ctx, l); err != nil || !c.isFound {
 			return stored, err
 		}
 	}

@@ -20,6 +20,7 @@ type definition struct {
 	Prefixes   []string `json:"prefixes"`
 	Version    int      `json:"version"`
 	OnDeletion bool     `json:"on_deletion,omitempty"`
+	IsFixed    bool     `json:"fixed,omitempty"` // whether a reset has stored the filter, and no page has followed
 }
 
 func checkReadModel(name string, tables []string) error {
@@ -30,7 +31,7 @@ func checkReadModel(name string, tables []string) error {
 }
 
 func checkReadModelFilter(filter Filter) error {
-	if len(filter.Names) == 0 {
+	if len(definition{}.withFilter(filter).Names) == 0 {
 		return invalidArgument("a read model needs the names of its events: set the filter's Names, " +
 			"and raise its Version if the read model exists")
 	}
@@ -55,6 +56,7 @@ func parseDefinition(text, token string) *definition {
 
 func (d definition) withFilter(filter Filter) definition {
 	d.Names, d.Prefixes, d.Version = sortedSet(filter.Names), sortedSet(filter.Prefixes), filter.Version
+	d.Names = slices.DeleteFunc(d.Names, func(name string) bool { return name == erasedEventName })
 	return d
 }
 
@@ -100,7 +102,8 @@ func (d definition) checkSuccession(stored storedToken, tables tableSet, filled 
 	isSameVersion := recorded.Version == d.Version
 	if !hasPosition(stored.token) {
 		// Without a position, the server accepts any filter, so an old instance could undo the filter of a reset.
-		if isSameVersion && len(recorded.namesBeyond(d))+len(recorded.prefixesBeyond(d)) > 0 {
+		isSameFilter := slices.Equal(recorded.Names, d.Names) && slices.Equal(recorded.Prefixes, d.Prefixes)
+		if recorded.IsFixed && isSameVersion && !isSameFilter {
 			return errAnotherFilter
 		}
 		return nil

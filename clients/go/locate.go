@@ -7,24 +7,20 @@ import (
 	"strings"
 )
 
-// find looks for the read model's tables and the checkpoint table, and thereby learns whether the database is SQLite.
-func (c *checkpoint) find(ctx context.Context, l *lease) (isReadOnly bool, err error) {
-	currentSchema := "main"
+// describeServer also learns whether the database is SQLite.
+func describeServer(l *lease) (currentSchema string, isReadOnly bool, err error) {
 	if !l.isSQLite() {
 		// A stop must not interrupt this query: that would close the connection, which may hold a database in memory.
 		err = l.queryRow(l.ctx, "SELECT coalesce(current_schema(), ''), "+selectReadOnly, nil, &currentSchema, &isReadOnly)
-		if mentions(err, "no such function") {
-			l.pool.isSQLite.Store(true)
-		} else if err != nil {
-			return false, err
+		if !mentions(err, "no such function") {
+			return currentSchema, isReadOnly, err
 		}
+		l.pool.isSQLite.Store(true)
 	}
-	if len(c.tableNames) == 0 {
-		return isReadOnly, c.findOnSearchPath(ctx, l, currentSchema)
-	}
-	return isReadOnly, c.findBesideTables(ctx, l)
+	return "main", false, nil
 }
 
+// findBesideTables resolves the read model's tables, and looks for the checkpoint table in their schema.
 func (c *checkpoint) findBesideTables(ctx context.Context, l *lease) error {
 	tables, err := resolveTables(ctx, l, c.tableNames)
 	if err != nil {
@@ -36,22 +32,22 @@ func (c *checkpoint) findBesideTables(ctx context.Context, l *lease) error {
 	return err
 }
 
-// findOnSearchPath takes the first checkpoint of the read model's name.
-func (c *checkpoint) findOnSearchPath(ctx context.Context, l *lease, currentSchema string) error {
+// findOnSearchPath reads the first checkpoint of the read model's name.
+func (c *checkpoint) findOnSearchPath(ctx context.Context, l *lease, currentSchema string) (storedToken, error) {
 	schemas, err := checkpointSchemas(ctx, l, onSearchPath)
 	if err != nil {
-		return err
+		return storedToken{}, err
 	}
 	for _, schema := range schemas {
 		stored, err := c.readIn(ctx, l, schema)
 		if err != nil {
-			return c.noteMissingTable(err)
+			return storedToken{}, c.noteMissingTable(err)
 		}
 		if stored.exists {
-			return c.adopt(ctx, l, schema, stored.definition(), currentSchema)
+			return stored, c.adopt(ctx, l, schema, stored.definition(), currentSchema)
 		}
 	}
-	return absent("the database has no checkpoint with this name on the search path: " +
+	return storedToken{}, absent("the database has no checkpoint with this name on the search path: " +
 		"check the name, or pass qualified Tables")
 }
 
@@ -99,7 +95,7 @@ func (c *checkpoint) relocationAdvice(ctx context.Context, l *lease) string {
 	schemas, _ := checkpointSchemas(ctx, l, inAnySchema) // the advice is optional
 	for _, schema := range schemas {
 		stored, err := c.readIn(ctx, l, schema)
-		if err != nil || !stored.exists || stored.definition() != nil || schema == c.schema {
+		if err != nil || !stored.exists || stored.definition() != nil || c.hasOwnTables(ctx, l, schema) {
 			continue
 		}
 		other := checkpointTableIn(schema)
@@ -109,4 +105,11 @@ func (c *checkpoint) relocationAdvice(ctx context.Context, l *lease) string {
 			other, fmt.Sprintf(createCheckpoints, c.table()), c.table(), row)
 	}
 	return ""
+}
+
+// hasOwnTables reports whether a schema has tables with the read model's names, to which its checkpoint then belongs.
+func (c *checkpoint) hasOwnTables(ctx context.Context, l *lease, schema string) bool {
+	names := mapSlice(c.tables, func(t table) string { return table{Schema: schema, Name: t.Name}.qualified() })
+	_, err := resolveTables(ctx, l, names)
+	return err == nil
 }

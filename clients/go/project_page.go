@@ -57,7 +57,7 @@ func (r *pageRun) apply(ctx context.Context, t *checkpointTx, token string, page
 		return err
 	}
 	stored.token = token // the definition belongs to the replaced token
-	if err := r.definition.checkSuccession(stored, t.tables, filled); err != nil {
+	if err := r.admit(t, stored, filled); err != nil {
 		return err
 	}
 

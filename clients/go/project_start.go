@@ -3,42 +3,67 @@ package sierradb
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 )
 
 // lockedPollTimeout limits the polls for which an instance holds the checkpoint's lock.
 const lockedPollTimeout = 3 * time.Second
 
-var errTableHasRows = errors.New("a table has rows")
+// An uncoveredRowsError means that a table has rows for which no checkpoint accounts.
+type uncoveredRowsError struct{ checkpoints, table string }
+
+func (e uncoveredRowsError) Error() string {
+	return fmt.Sprintf("%s has no position for this read model, but the table %s has rows, so events would be applied "+
+		"twice. Restore the checkpoint, or call ResetWith with Tables and Filter", e.checkpoints, e.table)
+}
 
 // create stores the checkpoint of a read model whose tables are empty. A failure leaves no checkpoint table behind.
 func (p *projection) create(ctx context.Context) error {
 	c := &p.checkpoint
 	return c.pool.use(ctx, func(l *lease) error {
-		var filled table
 		err := c.transactOn(l, func(t *checkpointTx) error {
 			if err := t.insert(withVersion("", p.definition.Version)); err != nil {
 				return err
 			}
-			for _, each := range c.tables {
-				if hasRows, err := t.hasVisibleRows(each); err != nil {
-					return err
-				} else if hasRows {
-					filled = each
-					return errTableHasRows
-				}
+			if err := requireEmpty(t, nil); err != nil {
+				return err
 			}
 			return t.define(p.definition, nil, nil)
 		})
-		if err == errTableHasRows {
-			return projectionError("%s has no checkpoint with this name, but the table %s has rows, so events would be "+
-				"applied twice. Restore the checkpoint, or call ResetWith with Tables and Filter%s",
-				c.table(), filled.Name, c.relocationAdvice(ctx, l))
+		if rows, ok := errors.AsType[uncoveredRowsError](err); ok {
+			return projectionError("%w%s", rows, c.relocationAdvice(ctx, l))
 		}
 		p.hasCheckedTables = err == nil
 		return err
 	})
+}
+
+// admit returns an error unless this instance may continue from a locked checkpoint.
+func (p *projection) admit(t *checkpointTx, stored storedToken, filled []string) error {
+	if err := p.definition.checkSuccession(stored, t.tables, filled); err != nil || hasPosition(stored.token) {
+		return err
+	}
+	return requireEmpty(t, stored.definition())
+}
+
+// requireEmpty checks the tables before the first event. It accepts rows in the recorded tables, which a reset may seed.
+func requireEmpty(t *checkpointTx, recorded *definition) error {
+	for _, each := range t.tables {
+		if recorded != nil && slices.Contains(recorded.Tables, each.Name) {
+			continue
+		}
+		hasRows, err := t.hasVisibleRows(each)
+		if err != nil {
+			return err
+		}
+		if hasRows {
+			return &ProjectionError{cause: uncoveredRowsError{checkpoints: t.table(), table: each.Name}}
+		}
+	}
+	return nil
 }
 
 // checkTables makes the checks of a page at the start, because an idle feed has no page.
@@ -55,7 +80,7 @@ func (p *projection) checkTables(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return p.definition.checkSuccession(stored, t.tables, filled)
+		return p.admit(t, stored, filled)
 	})
 	p.hasCheckedTables = err == nil
 	return err

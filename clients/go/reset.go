@@ -16,7 +16,7 @@ type ResetOptions struct {
 	// Tables locates the checkpoint, as in [WaitOptions], and replaces the recorded tables.
 	Tables []string
 
-	// Filter replaces the recorded filter, so that instances with a narrower filter cannot pass the added events again.
+	// Filter replaces the recorded filter, so that instances with the old filter cannot pass the added events again.
 	// The zero value keeps the recorded filter.
 	Filter Filter
 
@@ -82,7 +82,6 @@ func (r *reset) run(ctx context.Context) error {
 	for {
 		err := r.attempt(ctx)
 		if err == errCheckpointMoved {
-			r.checkpoint.isFound = false // the recorded tables may have changed
 			continue
 		}
 		if err == nil || (!isTransient(err) && ctx.Err() == nil) {
@@ -95,6 +94,7 @@ func (r *reset) run(ctx context.Context) error {
 }
 
 func (r *reset) attempt(ctx context.Context) error {
+	r.checkpoint.isFound = false // the recorded tables may have changed since the last attempt
 	stored, err := r.checkpoint.readPrimary(ctx)
 	if err != nil {
 		return err
@@ -128,6 +128,7 @@ func (r *reset) definitionAfter(stored storedToken) (definition, error) {
 	if own := r.options.Filter.Version; own < target.Version {
 		return definition{}, supersession{stored: target.Version, own: own}
 	}
+	target.IsFixed = true
 	return target.withFilter(r.options.Filter), nil
 }
 

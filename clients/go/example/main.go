@@ -51,7 +51,7 @@ const (
 
 	// Raise the version with each change of how events count. Older instances then stop applying events to the read
 	// model, and older snapshots are ignored.
-	balancesVersion = 2
+	balancesVersion = 1
 )
 
 var (

@@ -86,7 +86,7 @@ func TestSearchForMissedEventsFailsAtGaps(t *testing.T) {
 	}
 }
 
-func TestNarrowerInstanceCannotUndoTheFilterOfAReset(t *testing.T) {
+func TestOldInstanceCannotUndoTheFilterOfAReset(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		f.options.Filter.Version = 1
 		f.decide(f.stream, "A", "D")

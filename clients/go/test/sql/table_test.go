@@ -49,6 +49,20 @@ func TestLostCheckpointNeverDoublesAReadModel(t *testing.T) {
 	}
 }
 
+func TestOnlyAResetAccountsForRowsBeforeTheFirstEvent(t *testing.T) {
+	with(t, allDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		f.exec(createCheckpoints)
+		f.exec("INSERT INTO sierradb_read_models VALUES ($1, '')", model)
+		f.exec("INSERT INTO applied VALUES (-1, 'seed')")
+		f.failsAsProjection(f.catchUp(record), "the table applied has rows")
+		options := sierradb.ResetOptions{Tables: f.options.Tables, Filter: f.options.Filter}
+		f.succeeds(f.store.ResetWith(f.ctx, model, f.db, options, func(context.Context, *sql.Tx) error { return nil }))
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("seed A")
+	})
+}
+
 func TestEmptiedOrMissingTableIsNoticed(t *testing.T) {
 	for change, want := range map[string]string{"DELETE FROM applied": "had rows", "DROP TABLE applied": "does not exist"} {
 		with(t, allDrivers, func(f *fixture) {
@@ -293,7 +307,7 @@ func TestResetRepairsAPartlyStoredPageAndAChangedFilter(t *testing.T) {
 		f.hasApplied("A B C")
 
 		f.options.Filter.Names = []string{"C"}
-		f.succeeds(f.resetWith(sierradb.ResetOptions{Filter: f.options.Filter}))
+		f.succeeds(f.reset())
 		f.succeeds(f.catchUp(record))
 		f.hasApplied("C")
 	})
