@@ -6,12 +6,12 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
+import io.sierra.client.DecisionTransaction;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
-import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Duration;
@@ -88,34 +88,21 @@ public record Enrollment(TypedEvents<Event> events) {
 
     String enroll(String student, String course, Duration timeToPay) {
         String seat = stream("seat", course + "/" + student);
-        while (true) {
-            Transaction<Event> transaction = events.transaction();
-            List<Event> ofCourse = read(transaction, stream("course", course));
-            List<Event> ofStudent = read(transaction, stream("student", student));
-            if (isTaken(transaction, seat)) return "enrolled";
+        return events.decide(tx -> {
+            List<Event> ofCourse = read(tx, stream("course", course));
+            List<Event> ofStudent = read(tx, stream("student", student));
+            if (isTaken(tx, seat)) return "enrolled";
             if (ofCourse.isEmpty() || ofStudent.isEmpty()) return "unknown course or student";
             if (ofCourse.contains(new CourseCanceled())) return "the course is canceled";
-            if (isFull(transaction, ofCourse, ((CourseOpened) ofCourse.get(0)).capacity()))
+            if (isFull(tx, ofCourse, ((CourseOpened) ofCourse.get(0)).capacity()))
                 return "the course is full";
-            if (isFull(transaction, ofStudent, 5)) return "the student has five courses";
-            try {
-                transaction
-                        .append(
-                                stream("course", course),
-                                ExpectedVersion.any(),
-                                new SeatAssigned(seat))
-                        .append(
-                                stream("student", student),
-                                ExpectedVersion.any(),
-                                new SeatAssigned(seat))
-                        .append(seat, ExpectedVersion.any(), new SeatReserved())
-                        .later(seat, timeToPay, new SeatExpired())
-                        .commit();
-                return "enrolled";
-            } catch (ConflictException e) {
-                // One of the streams has changed, so decide again.
-            }
-        }
+            if (isFull(tx, ofStudent, 5)) return "the student has five courses";
+            tx.append(stream("course", course), new SeatAssigned(seat));
+            tx.append(stream("student", student), new SeatAssigned(seat));
+            tx.append(seat, new SeatReserved());
+            tx.later(seat, timeToPay, new SeatExpired());
+            return "enrolled";
+        });
     }
 
     Seat pay(String student, String course) {
@@ -125,21 +112,16 @@ public record Enrollment(TypedEvents<Event> events) {
                 .state();
     }
 
-    /** Reads a stream, and makes the transaction depend on its version. */
-    private List<Event> read(Transaction<Event> transaction, String stream) {
-        List<Event> found = events.read(stream).stream().map(Recorded::event).toList();
-        transaction.check(
-                stream,
-                found.isEmpty() ? ExpectedVersion.empty() : ExpectedVersion.at(found.size() - 1));
-        return found;
+    private List<Event> read(DecisionTransaction<Event> tx, String stream) {
+        return tx.read(stream).stream().map(Recorded::event).toList();
     }
 
-    private boolean isTaken(Transaction<Event> transaction, String seat) {
-        List<Event> found = read(transaction, seat);
+    private boolean isTaken(DecisionTransaction<Event> tx, String seat) {
+        List<Event> found = read(tx, seat);
         return !found.isEmpty() && !(found.get(found.size() - 1) instanceof SeatExpired);
     }
 
-    private boolean isFull(Transaction<Event> transaction, List<Event> owner, int limit) {
+    private boolean isFull(DecisionTransaction<Event> tx, List<Event> owner, int limit) {
         List<String> seats =
                 owner.stream()
                         .skip(1)
@@ -147,7 +129,7 @@ public record Enrollment(TypedEvents<Event> events) {
                         .distinct()
                         .toList();
         return seats.size() >= limit
-                && seats.stream().filter(seat -> isTaken(transaction, seat)).count() >= limit;
+                && seats.stream().filter(seat -> isTaken(tx, seat)).count() >= limit;
     }
 
     public static void main(String[] arguments) throws InterruptedException {

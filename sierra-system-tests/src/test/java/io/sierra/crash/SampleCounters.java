@@ -8,6 +8,7 @@ import io.sierra.client.CommandHandler.Outcome;
 import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
 import io.sierra.client.EventName;
+import io.sierra.client.EventQuery;
 import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.OutcomeUnknownException;
@@ -83,7 +84,7 @@ final class SampleCounters {
     }
 
     private boolean hasBothSnapshots(String stream) {
-        return client.store(EventTypes.raw()).read(stream + "~").stream()
+        return client.store(EventTypes.raw()).read(stream + "~").allowTrimmed().stream()
                         .map(snapshot -> snapshot.metadata().entries().get("fields"))
                         .distinct()
                         .count()
@@ -104,11 +105,15 @@ final class SampleCounters {
         }
     }
 
+    private EventQuery<Counted> oldestEventOf(int number) {
+        return events.read(streamOf(number)).allowTrimmed().limit(1);
+    }
+
     /** Returns the partitions in which events are trimmed. */
     Set<Integer> partitions() {
         Set<Integer> partitions = new HashSet<>();
         for (int i = 0; i < STREAMS; i++) {
-            events.read(streamOf(i)).limit(1).forEach(event -> partitions.add(event.partition()));
+            oldestEventOf(i).forEach(event -> partitions.add(event.partition()));
         }
         return partitions;
     }
@@ -117,8 +122,7 @@ final class SampleCounters {
     long trimmedEvents() {
         long trimmed = 0;
         for (int i = 0; i < STREAMS; i++) {
-            trimmed +=
-                    events.read(streamOf(i)).limit(1).stream().mapToLong(Recorded::version).sum();
+            trimmed += oldestEventOf(i).stream().mapToLong(Recorded::version).sum();
         }
         return trimmed;
     }

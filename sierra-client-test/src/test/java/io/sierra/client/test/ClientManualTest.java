@@ -12,9 +12,11 @@ import io.sierra.client.CommandHandler;
 import io.sierra.client.CommandId;
 import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
+import io.sierra.client.DecisionTransaction;
 import io.sierra.client.Erased;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Execution;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.Later;
 import io.sierra.client.Metadata;
@@ -23,6 +25,7 @@ import io.sierra.client.Positions;
 import io.sierra.client.Processor;
 import io.sierra.client.ProcessorMetrics;
 import io.sierra.client.Recorded;
+import io.sierra.client.RequestKey;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.Trimmed;
@@ -46,6 +49,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -320,6 +324,35 @@ class ClientManualTest {
         }
     }
 
+    @Test
+    void decisionExamples_run() {
+        try (SierraClient client = TestStore.open()) {
+            TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
+            orders.append("order-18:{shop-1}", ExpectedVersion.empty(), PLACED);
+            String idempotencyKey = "7f3a";
+
+            Function<DecisionTransaction<OrderEvent>, BigDecimal> pay =
+                    tx -> {
+                        Order order =
+                                tx.fold("order-18:{shop-1}", () -> new Order(ZERO), Order::evolve);
+                        if (order.open().signum() > 0) {
+                            tx.append("order-18:{shop-1}", new Paid("p-6"));
+                            tx.append("payments:{shop-1}", new Paid("p-6"));
+                        }
+                        return order.open();
+                    };
+            BigDecimal paid = orders.decide(pay);
+            assertThat(paid).isEqualTo(BigDecimal.TEN);
+
+            RequestKey key =
+                    RequestKey.of("request:{shop-1}:" + idempotencyKey, "POST /orders/18/payment");
+            Execution<BigDecimal> done = orders.execute(key, BigDecimal.class, pay);
+            System.out.println(done.repeated() ? "already paid" : "paid: " + done.result());
+            assertThat(done.result()).isZero();
+            assertThat(orders.execute(key, Void.class, _ -> null).repeated()).isTrue();
+        }
+    }
+
     private final AtomicReference<String> savedPositions = new AtomicReference<>();
 
     private void save(String positions) {
@@ -485,7 +518,7 @@ class ClientManualTest {
             orders.append("cart-3", ExpectedVersion.empty(), PLACED);
             client.trim("sensor-7", 1000);
             client.trimAll("cart-3", CommandId.of("request 118"));
-            assertThat(orders.read("sensor-7")).hasSize(1000);
+            assertThat(orders.read("sensor-7").allowTrimmed()).hasSize(1000);
             assertThat(orders.read("cart-3")).isEmpty();
         }
     }
