@@ -84,7 +84,7 @@ class Checkpoint:
         return Stored(token, Definition.parse(rows.get(self._definition_row), version_of(token)))
 
     async def inspect(self, dialect: Dialect, token: str, tables: Tables) -> tuple[Definition | None, frozenset[str]]:
-        """Returns the definition of a locked token, and the tables that have rows."""
+        """Returns the token's definition, and the tables that have rows."""
         select = f"SELECT (SELECT token FROM {self.table} WHERE name = {dialect.parameter(1)}), {tables.probes}"
         with classified_errors(dialect):
             ((text, *columns),) = await dialect.session.query(select, self._definition_row)

@@ -102,7 +102,8 @@ class ExpiryDetector:
             first = fields["first_sequence"]
         else:
             return None
-        ahead = range(max(first, position), fields["last_sequence"] + 1)
+        end = fields["last_sequence"] + 1
+        ahead = range(max(first, position), min(end, fields.get("events_end", end)))
         return streams if is_selected and any(sequence not in received for sequence in ahead) else None
 
     async def _send(self, call: Call, scans: Sequence[Command]) -> list[Reply]:

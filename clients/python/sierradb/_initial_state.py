@@ -16,7 +16,8 @@ def new_state(initial: Initial[T]) -> T:
     if not callable(initial):
         kind = type(initial).__name__
         raise TypeError(
-            f"fold needs a function that returns a new initial state: pass {kind} instead of {kind}(), or a lambda"
+            f"fold needs a function that returns a new initial state: pass {kind} instead of {kind}(), "
+            "or a lambda that creates the state in each call"
         )
     state: T = initial()
     if inspect.iscoroutine(state):

@@ -173,7 +173,7 @@ class Member:
             return decode_page(await self._settle(deadline, *arguments, "COMPLETE"))
         except SierraError as error:
             if error.code == "EXPIRED":
-                reason = str(error).removeprefix("EXPIRED ")
+                reason = str(error).removeprefix("EXPIRED ").partition("; to skip them")[0]
                 raise ExpiredError(
                     f"EXPIRED the group {self.group!r} would skip expired events ({reason}): {EXCLUDE_OR_ALLOW}"
                 ) from None

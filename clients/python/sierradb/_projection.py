@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 
 from ._backoff import Backoff
 from ._call import log
-from ._checkpoint import Checkpoint, Stored, classified_errors, diverged, require_complete, require_name
+from ._checkpoint import Stored, diverged, require_complete, require_name
+from ._checkpoint_opener import CheckpointOpener
 from ._database import Database
 from ._deadline import Deadline
 from ._definition import Definition, Selection
@@ -22,9 +23,9 @@ from ._handlers import failure_of
 from ._missed_events import MissedEventSearch
 from ._page_handlers import PageHandlers, ProjectionHandler, Stopped
 from ._pool import Pool
-from ._session import LOCK_WAIT_SECONDS, Contention, Db, TemporaryFailure
-from ._table_guard import TableGuard, another_filter
-from ._tables import TableMissingError, Tables, parse_table_names
+from ._session import LOCK_WAIT_SECONDS, Db, TemporaryFailure
+from ._table_guard import another_filter
+from ._tables import TableMissingError, parse_table_names
 from ._token import is_before, position_of, version_of
 
 _LOCKED_POLL_SECONDS = 3
@@ -61,20 +62,16 @@ class Projection:
     replaced the token from which the page starts.
     """
 
-    _guard: TableGuard  # exists once `_open` has found the tables
-
     def __init__(self, pool: Pool, name: str, db: Db, options: ProjectOptions, is_stopped: Callable[[], bool]) -> None:
         self._name = require_name(name)
         self._selection = Selection.of(options.filter)
-        self._table_names = parse_table_names(options.tables)
+        self._opener = CheckpointOpener(name, parse_table_names(options.tables), self._selection, self._lock_wait)
         self._handlers = PageHandlers(pool, name, self._selection.names, options.handler, options.on_deletion)
         self._pool = pool
         self._options = options
         self._version = self._selection.version
         self._is_stopped = is_stopped
         self._until_stopped = Deadline(math.inf, is_stopped)
-        self._tables: Tables | None = None
-        self._is_open = False
         self._is_complete = False
         self._is_committing = False
         self._has_tried_to_take_over = False
@@ -119,9 +116,9 @@ class Projection:
                 stored = None
                 await backoff.pause_after(failure)
             except TableMissingError:
-                if not self._is_open:
+                if not self._opener.is_open:
                     raise
-                stored, self._is_open = None, False
+                stored, self._opener.is_open = None, False
             except Stopped:
                 break
         return None
@@ -143,39 +140,7 @@ class Projection:
 
     async def _read_checkpoint(self) -> Stored:
         async with self._database.session(self._lock_wait()) as dialect:
-            if self._is_open:
-                with classified_errors(dialect):
-                    async with dialect.reading(self._lock_wait()):
-                        stored = await self._guard.checkpoint.read(dialect)
-                if stored:
-                    return stored
-            return await self._open(dialect)
-
-    async def _open(self, dialect: Dialect) -> Stored:
-        """Finds and checks the tables, at the start and after a table or the checkpoint has vanished.
-
-        A failed check also rolls back a new checkpoint table, which could hide that of an older release.
-        """
-        self._is_open = False
-        with classified_errors(dialect):
-            async with dialect.reading(self._lock_wait()):
-                await self._resolve_tables(dialect)
-        async with self._guard.checkpoint.locked(dialect, self._lock_wait(), initial_version=self._version) as stored:
-            if stored is None:
-                raise Contention("the checkpoint was deleted")
-            if version_of(stored.token) <= self._version:
-                await self._guard.check(dialect, stored.token)
-        self._is_open = True
-        return stored
-
-    async def _resolve_tables(self, dialect: Dialect) -> None:
-        if self._tables is None:
-            self._tables = await Tables.resolve(dialect, self._name, self._table_names)
-            checkpoint = Checkpoint(self._name, self._tables.schema)
-        else:
-            self._tables = await self._tables.resolve_again(dialect, self._name)
-            checkpoint = self._guard.checkpoint
-        self._guard = TableGuard(checkpoint, self._tables, self._selection)
+            return await self._opener.read(dialect)
 
     async def _advance(self, stored: Stored, limit: Deadline | None = None) -> Stored | None:
         """Returns what this instance has committed, or None if the checkpoint must be read again."""
@@ -214,7 +179,7 @@ class Projection:
     async def _take_over_under_lock(self) -> Stored | None:
         """Polls inside the transaction, because a busy instance of an older version could win every race."""
         async with self._page_session() as (dialect, spans):
-            async with self._guard.checkpoint.locked(dialect, self._lock_wait()) as stored:
+            async with self._opener.guard.checkpoint.locked(dialect, self._lock_wait()) as stored:
                 if stored is None or version_of(stored.token) >= self._version:
                     return None
                 limit = self._until_stopped.within(_LOCKED_POLL_SECONDS)
@@ -301,7 +266,7 @@ class Projection:
 
     async def _apply(self, dialect: Dialect, spans: ExitStack, token: str, page: Page) -> Stored | None:
         """Returns what the transaction will commit, or None if the stored token is not `token`."""
-        guard = self._guard
+        guard = self._opener.guard
         if not await guard.checkpoint.replace(dialect, token, page.token):
             return None
         recorded, filled = await guard.check(dialect, token)

@@ -26,7 +26,7 @@ class TableGuard:
         self._name = checkpoint.name
 
     async def check(self, dialect: Dialect, token: str) -> tuple[Definition | None, frozenset[str]]:
-        """Returns the definition, and the tables that have rows. The transaction must have locked the token."""
+        """Returns the definition, and the tables that have rows. An error is reliable only under the token's lock."""
         definition, filled = await self.checkpoint.inspect(dialect, token, self.tables)
         if not position_of(token):
             self._require_filter_of_reset(definition)

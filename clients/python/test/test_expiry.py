@@ -65,6 +65,7 @@ def store(server):
         ([], trim("$deadline-order-1")),
         ([], policy("$deadline-")),
         ([], policy("request:")),
+        ([], tombstone("PrefixExpired", {"prefix": "", "events_end": 0})),
         ([], trim("request:{1}:a")),
     ],
 )
@@ -109,9 +110,9 @@ def test_restored_store_says_how_to_rebuild(server, store):
 
 
 def test_worker_stops_at_a_gap_and_leaves(connect, server):
-    server.script("EFEED", page("order-1"), Error("EXPIRED events of order-2 have expired"))
+    server.script("EFEED", page("order-1"), Error("EXPIRED events of order-2 have expired; to skip them, poll again"))
     handled = []
-    with pytest.raises(ExpiredError, match=r"'mail' .*order-2.* pass allow_expired=True"):
+    with pytest.raises(ExpiredError, match=r"'mail' .*order-2 have expired\).* pass allow_expired=True"):
         connect(server.url).work("mail", handler=handled.append)
     *polls, leave = server.received("EFEED")
     assert [poll.endswith(" COMPLETE") for poll in polls] == [True, True]

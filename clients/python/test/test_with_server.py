@@ -44,7 +44,7 @@ def test_ranges(store, command, stream):
             remaining = list(range(max(first, after + 1), 1200))
             assert versions(store.read(stream, after=after, allow_trimmed=True)) == remaining
             for last in (1, 10, 1100):
-                assert versions(store.read(stream, after=after, last=last)) == remaining[-last:]
+                assert versions(store.read(stream, after=after, last=last, allow_trimmed=True)) == remaining[-last:]
 
 
 def test_only_the_requested_range_must_be_complete(store, command, stream):

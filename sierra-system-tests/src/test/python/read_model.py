@@ -20,7 +20,7 @@ def selection() -> dict[str, Any]:
     """Since 0.11.0, a read model states its tables and names, and an older checkpoint needs a higher version."""
     if "tables" not in inspect.signature(Store.project).parameters:
         return {"filter": Filter(prefixes=["order-"])}
-    return {"filter": Filter(prefixes=["order-"], names=["Changed"], version=1), "tables": ["handled"]}
+    return {"filter": Filter(prefixes=["order-"], names=["Changed", "Noted"], version=1), "tables": ["handled"]}
 
 
 def main(address: str, file: str) -> None:
