@@ -72,6 +72,11 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-tracing-bridge-otel</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.module</groupId>
       <artifactId>jackson-module-kotlin</artifactId>
       <optional>true</optional>
@@ -191,11 +196,6 @@
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-core-test</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.micrometer</groupId>
-          <artifactId>micrometer-tracing-bridge-otel</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -2,7 +2,7 @@ package io.sierra.client;
 
 /**
  * Thrown if a state cannot be rebuilt because events have expired that no snapshot covers, or if a
- * processor {@linkplain Processor#failOnExpiredEvents stops at expired events}.
+ * consumer would omit events without {@linkplain Processor#allowExpired permission}.
  */
 public final class ExpiredEventsException extends SierraException {
     private static final long serialVersionUID = 1L;

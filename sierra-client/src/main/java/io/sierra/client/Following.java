@@ -1,12 +1,16 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
+import io.sierra.client.internal.projection.SubscriptionGapCheck;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
+import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.util.Map;
 import java.util.Set;
@@ -25,48 +29,40 @@ public final class Following<E> {
 
     private final SierraClient client;
     private final EventTypes<E> types;
-    private final SubscriptionFilter scope;
+    private SubscriptionFilter scope =
+            new SubscriptionFilter(null, 0, StreamPrefixes.ALL, Set.of());
 
     /** The partition or tag to subscribe to; null for all partitions. */
-    private final @Nullable ScanTarget range;
+    private @Nullable ScanTarget range;
 
-    private final Positions start;
-    private final Consumer<Positions> onCaughtUp;
+    private Positions start = Positions.START;
+    private Consumer<Positions> onCaughtUp = positions -> {};
+    private boolean isByPartition;
+    private boolean allowsExpired;
 
     Following(SierraClient client, EventTypes<E> types) {
-        this(
-                client,
-                types,
-                new SubscriptionFilter(null, 0, StreamPrefixes.ALL, Set.of()),
-                /* range= */ null,
-                Positions.START,
-                positions -> {});
-    }
-
-    private Following(
-            SierraClient client,
-            EventTypes<E> types,
-            SubscriptionFilter scope,
-            @Nullable ScanTarget range,
-            Positions start,
-            Consumer<Positions> onCaughtUp) {
         this.client = client;
         this.types = types;
-        this.scope = scope;
-        this.range = range;
-        this.start = start;
-        this.onCaughtUp = onCaughtUp;
+    }
+
+    private Following<E> with(Consumer<Following<E>> change) {
+        Following<E> copy = new Following<>(client, types);
+        copy.scope = scope;
+        copy.range = range;
+        copy.start = start;
+        copy.onCaughtUp = onCaughtUp;
+        copy.isByPartition = isByPartition;
+        copy.allowsExpired = allowsExpired;
+        change.accept(copy);
+        return copy;
     }
 
     /** Selects one stream, starting at {@code fromVersion} (inclusive). */
     public Following<E> stream(String stream, long fromVersion) {
-        return new Following<>(
-                client,
-                types,
-                new SubscriptionFilter(stream, fromVersion, StreamPrefixes.ALL, Set.of()),
-                /* range= */ null,
-                start,
-                onCaughtUp);
+        return with(copy -> {
+            copy.scope = new SubscriptionFilter(stream, fromVersion, StreamPrefixes.ALL, Set.of());
+            copy.range = null;
+        });
     }
 
     /** Selects the streams whose ids start with {@code prefix}. */
@@ -76,14 +72,8 @@ public final class Following<E> {
 
     /** Selects the streams whose ids start with any of at most 32 prefixes. */
     public Following<E> streamsWithPrefixes(String prefix, String... more) {
-        return new Following<>(
-                client,
-                types,
-                new SubscriptionFilter(
-                        null, 0, SubscriptionFilter.prefixesOf(prefix, more), Set.of()),
-                range,
-                start,
-                onCaughtUp);
+        StreamPrefixes prefixes = SubscriptionFilter.prefixesOf(prefix, more);
+        return with(copy -> copy.scope = new SubscriptionFilter(null, 0, prefixes, Set.of()));
     }
 
     /** Selects the events of one partition. */
@@ -101,18 +91,32 @@ public final class Following<E> {
     }
 
     private Following<E> within(ScanTarget newRange) {
-        return new Following<>(
-                client,
-                types,
-                new SubscriptionFilter(null, 0, scope.prefixes(), Set.of()),
-                newRange,
-                start,
-                onCaughtUp);
+        return with(copy -> {
+            copy.scope = new SubscriptionFilter(null, 0, scope.prefixes(), Set.of());
+            copy.range = newRange;
+        });
+    }
+
+    /**
+     * Orders the events only within each partition, instead of by time. An unavailable partition
+     * then delays no other partition.
+     */
+    public Following<E> byPartition() {
+        return with(copy -> copy.isByPartition = true);
+    }
+
+    /**
+     * Skips events that were trimmed or expired before the subscription could read them. By
+     * default, it ends there with an {@link ExpiredEventsException}. The names of expired events
+     * are unknown, so all selected streams count.
+     */
+    public Following<E> allowExpired() {
+        return with(copy -> copy.allowsExpired = true);
     }
 
     /** Sets the checkpoint to start from. The default is {@link Positions#START}. */
     public Following<E> from(Positions positions) {
-        return new Following<>(client, types, scope, range, positions, onCaughtUp);
+        return with(copy -> copy.start = positions);
     }
 
     /**
@@ -120,14 +124,14 @@ public final class Following<E> {
      * and about once a second while it stays caught up.
      */
     public Following<E> onCaughtUp(Consumer<Positions> listener) {
-        return new Following<>(client, types, scope, range, start, listener);
+        return with(copy -> copy.onCaughtUp = listener);
     }
 
     /**
-     * Starts the subscription on its own thread. The handler receives one event at a time, in order
-     * within each partition. A slow handler applies back-pressure to the server. If the handler
-     * throws, the subscription ends and {@link Subscription#join} rethrows the exception. It ends
-     * with a {@link DivergedException} if the store no longer has the events that it has passed.
+     * Starts the subscription on its own thread. The handler receives one event at a time, in time
+     * order. A slow handler applies back-pressure to the server. If the handler throws, the
+     * subscription ends and {@link Subscription#join} rethrows the exception. It ends with a {@link
+     * DivergedException} if the store no longer has the events that it has passed.
      */
     public Subscription start(Consumer<Recorded<E>> handler) {
         if (scope.stream() != null && !start.equals(Positions.START)) {
@@ -148,7 +152,6 @@ public final class Following<E> {
             positions = new Positions(new AnchoredPositions(Map.of(partition, checkpoint)));
         }
         String name = "the subscription to " + followed;
-        String commonPrefix = scope.prefixes().common();
         SubscriptionRunner runner =
                 new SubscriptionRunner(
                         name,
@@ -158,14 +161,30 @@ public final class Following<E> {
                         types.names(),
                         positions,
                         stored -> {
-                            if ((range == null || range.includes(stored))
-                                    && scope.prefixes().match(stored.stream())
-                                    && (scope.stream() != null
-                                            || !types.skips(stored, commonPrefix))) {
+                            if (selects(stored)) {
                                 handler.accept(types.read(stored));
                             }
                         },
                         onCaughtUp);
+        if (!isByPartition && range == null && scope.stream() == null) {
+            runner = runner.inTimeOrder(context.connector().name());
+        }
+        if (!allowsExpired) {
+            EventLookup lookup = new EventLookup(context.dispatcher());
+            runner =
+                    runner.checking(
+                            new SubscriptionGapCheck(name, lookup, scope.prefixes(), range));
+        }
         return new SubscriptionHandle(runner.begin());
+    }
+
+    private boolean selects(StoredEvent event) {
+        if (scope.stream() != null) {
+            return true;
+        }
+        return (range == null || range.includes(event))
+                && scope.prefixes().match(event.stream())
+                && !SystemEventClassifier.isSnapshot(event)
+                && !types.skips(event, scope.prefixes().each().get(0));
     }
 }

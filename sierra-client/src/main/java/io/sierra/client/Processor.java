@@ -3,8 +3,10 @@ package io.sierra.client;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.DeadLetterQueue;
+import io.sierra.client.internal.projection.DeletionPolicy;
 import io.sierra.client.internal.projection.ExpiredEventPolicy;
 import io.sierra.client.internal.projection.FileCheckpointStore;
+import io.sierra.client.internal.projection.HistoryGapCheck;
 import io.sierra.client.internal.projection.KeyedExecutor;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
 import io.sierra.client.internal.projection.PartitionAssignor;
@@ -14,6 +16,8 @@ import io.sierra.client.internal.projection.ProcessorSelection;
 import io.sierra.client.internal.projection.ProcessorWorker;
 import io.sierra.client.internal.projection.ProcessorWorker.RetryPolicy;
 import io.sierra.client.internal.projection.ProjectionReset;
+import io.sierra.client.internal.projection.ReadModel;
+import io.sierra.client.internal.projection.ReadModelTables;
 import io.sierra.client.internal.projection.SelectionRegistrar;
 import io.sierra.client.internal.projection.SqlBatchWorker;
 import io.sierra.client.internal.projection.SqlCheckpointStore;
@@ -22,6 +26,7 @@ import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.internal.sql.TableName;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.protocol.consumer.StreamPrefixes;
@@ -32,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -59,11 +65,15 @@ public final class Processor<E> {
     private StreamPrefixes prefixes = StreamPrefixes.ALL;
     private Map<String, Integer> versions;
     private int parallel;
-    private boolean isInTimeOrder;
+    private @Nullable Order order;
+    private List<TableName> tables = List.of();
+    private @Nullable DeletionHandler onDeletion;
     private boolean startsFromNow;
-    private boolean failsOnExpired;
-    private boolean requiresTables;
-    private int shareCount = 1;
+    private boolean allowsExpired;
+
+    /** The number of fixed shares; 0 unless {@link #share} was called. */
+    private int shareCount;
+
     private PartitionAssignor assignor;
     private @Nullable DataSource leases;
     private Duration timeLimit = AdaptiveTimeout.DEFAULT;
@@ -71,16 +81,28 @@ public final class Processor<E> {
     private MissedEvents missed = MissedEvents.FAIL;
     private RetryPolicy retries = new RetryPolicy(5, Duration.ofSeconds(1));
 
+    /** An order that the application has stated. */
+    private enum Order {
+        TIME,
+        PARTITION
+    }
+
     /** Updates a read model inside a database transaction. */
     @FunctionalInterface
     public interface SqlHandler<E> {
         /**
          * Applies a batch of events to the database. The processor commits the transaction.
          *
-         * @param events events of one partition, in order; with {@link #inTimeOrder}, of any
-         *     partitions
+         * @param events events in time order; with {@link #byPartition}, of one partition
          */
         void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
+    }
+
+    /** Removes the copies of deleted events from a read model, inside a database transaction. */
+    @FunctionalInterface
+    public interface DeletionHandler {
+        /** Applies one erasure or trim to the database. The processor commits the transaction. */
+        void handle(Connection transaction, Deletion deletion) throws Exception;
     }
 
     /** Empties a read model inside a database transaction. */
@@ -124,10 +146,11 @@ public final class Processor<E> {
         prefixes = other.prefixes;
         versions = other.versions;
         parallel = other.parallel;
-        isInTimeOrder = other.isInTimeOrder;
+        order = other.order;
+        tables = other.tables;
+        onDeletion = other.onDeletion;
         startsFromNow = other.startsFromNow;
-        failsOnExpired = other.failsOnExpired;
-        requiresTables = other.requiresTables;
+        allowsExpired = other.allowsExpired;
         shareCount = other.shareCount;
         assignor = other.assignor;
         leases = other.leases;
@@ -173,22 +196,35 @@ public final class Processor<E> {
     }
 
     /**
-     * Stops the processor with an {@link ExpiredEventsException} at events that expired before it
-     * could read them. By default, the processor skips them, logs a warning and reports them in its
-     * state. The names of expired events are unknown, so all streams with the {@linkplain
-     * #streamsWithPrefix prefix} count. A stream whose parked events have expired stays parked.
+     * Names the tables that only this projection changes, which {@code intoSql} requires. The
+     * projection stops with a {@link ProjectionException} if a table is missing, was emptied by
+     * other code, or has rows although the checkpoints are lost. The tables must be in one schema.
+     *
+     * @param table a name as in a SQL statement, such as {@code orders} or {@code tenant.orders}
      */
-    public Processor<E> failOnExpiredEvents() {
-        return with(copy -> copy.failsOnExpired = true);
+    public Processor<E> tables(String table, String... more) {
+        List<TableName> names =
+                Stream.concat(Stream.of(table), Stream.of(more)).map(TableName::parse).toList();
+        return with(copy -> copy.tables = names);
     }
 
     /**
-     * Forbids creating the {@code sierra_*} tables: a start or a rebuild throws an {@link
-     * IllegalStateException} if one is missing. By default, a start after a migration tool has
-     * dropped the tables creates them again, and handles all events a second time.
+     * Skips events that were trimmed or expired before the processor could read them, logs a
+     * warning and reports them in its state. A projection also skips erased events. By default, the
+     * processor stops with an {@link ExpiredEventsException}. The names of expired events are
+     * unknown, so all streams with the {@linkplain #streamsWithPrefix prefix} count.
      */
-    public Processor<E> requireTables() {
-        return with(copy -> copy.requiresTables = true);
+    public Processor<E> allowExpired() {
+        return with(copy -> copy.allowsExpired = true);
+    }
+
+    /**
+     * Makes {@code intoSql} pass each erasure and trim of the selected streams to a handler,
+     * exactly once and after the deleted events. The projection then skips erased events, instead
+     * of stopping with an {@link ExpiredEventsException}.
+     */
+    public Processor<E> onDeletion(DeletionHandler handler) {
+        return with(copy -> copy.onDeletion = handler);
     }
 
     /** Sets how to treat events that an earlier release skipped. The default is to fail. */
@@ -200,7 +236,7 @@ public final class Processor<E> {
      * Sets the concurrency of this instance. For {@code forEach}, this is the number of streams
      * handled at once, 4 by default. For {@code intoSql}, it is the number of concurrent
      * transactions. By default only one runs across all instances, so a handler can safely read the
-     * rows it updates; a higher count fills tables faster.
+     * rows it updates; a higher count fills tables faster. Implies {@link #byPartition}.
      */
     public Processor<E> parallel(int count) {
         if (count < 1) {
@@ -210,18 +246,27 @@ public final class Processor<E> {
     }
 
     /**
-     * Makes {@code intoSql} apply the events of all partitions in time order, live and in a replay
-     * alike. Use this for a read model that joins streams. A batch then has events of several
-     * partitions, and a failing event holds back all others until it is parked. With {@link
-     * #shareBy}, one instance handles all partitions and the others stand by. Cannot be combined
-     * with {@link #parallel}, {@link #share} or {@code forEach}.
+     * States the default order of {@code intoSql}, as {@link #shareBy} requires: the events of all
+     * partitions are applied in time order, live and in a replay alike. A failing event holds back
+     * all others until it is parked. One instance handles all partitions, and the others stand by.
+     * Cannot be combined with {@link #parallel}, {@link #share} or {@code forEach}.
      */
     public Processor<E> inTimeOrder() {
-        return with(copy -> copy.isInTimeOrder = true);
+        return with(copy -> copy.order = Order.TIME);
+    }
+
+    /**
+     * Makes {@code intoSql} order the events only within each partition. A retry then delays only
+     * its own partition, and instances can divide the partitions. Do not use this for a read model
+     * that joins streams with different tags.
+     */
+    public Processor<E> byPartition() {
+        return with(copy -> copy.order = Order.PARTITION);
     }
 
     /**
      * Assigns this instance a fixed share of the partitions, for statically numbered instances.
+     * Implies {@link #byPartition}.
      *
      * @param index the number of this instance, starting at 0
      * @param of the total number of instances
@@ -240,7 +285,8 @@ public final class Processor<E> {
 
     /**
      * Balances the partitions among the running instances, using a lease table in this database. If
-     * an instance dies, the others take over its partitions after about 8 seconds.
+     * an instance dies, the others take over its partitions after about 8 seconds. A projection
+     * must also call {@link #byPartition} or {@link #inTimeOrder}.
      */
     public Processor<E> shareBy(DataSource database) {
         return with(copy -> copy.leases = database);
@@ -297,12 +343,12 @@ public final class Processor<E> {
     /**
      * Starts a projection that applies each event to a database exactly once: every batch is
      * committed in the same transaction as its checkpoint. Creates the tables {@code
-     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing,
-     * unless {@link #requireTables} forbids that.
+     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing.
+     *
+     * @throws IllegalArgumentException if {@link #tables} was not called
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        return intoSql(
-                prepare(new SqlCheckpointStore(database, timeLimit, name), database), handler);
+        return intoSql(new SqlCheckpointStore(database, timeLimit, name), database, handler);
     }
 
     /**
@@ -311,8 +357,7 @@ public final class Processor<E> {
      */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
         return intoSql(
-                prepare(new SqlCheckpointStore(transactions, timeLimit, name), transactions),
-                handler);
+                new SqlCheckpointStore(transactions, timeLimit, name), transactions, handler);
     }
 
     private SqlCheckpointStore prepare(SqlCheckpointStore store, Object database) {
@@ -320,8 +365,8 @@ public final class Processor<E> {
     }
 
     /**
-     * Forbids creating tables if the application has asked for that, or if a running processor has
-     * used them. With new tables, that processor would replay into a read model that is not empty.
+     * Forbids creating tables that a running processor has used. With new tables, a running
+     * reaction would repeat all events.
      */
     private SqlCheckpointStore withTablePolicy(SqlCheckpointStore store, Object database) {
         PollingQueryBatcher poll = client.pollOf(database);
@@ -330,10 +375,18 @@ public final class Processor<E> {
                         .anyMatch(task ->
                                 task instanceof ProcessorRunner running
                                         && running.usesTablesOf(poll));
-        return requiresTables || areInUse ? store.requiringTables() : store;
+        return areInUse ? store.requiringTables() : store;
     }
 
-    private Subscription intoSql(SqlCheckpointStore store, SqlHandler<E> handler) {
+    private Subscription intoSql(
+            SqlCheckpointStore unprepared, Object database, SqlHandler<E> handler) {
+        if (tables.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "projection %s must name the tables that it changes: add tables(\"...\") before intoSql"
+                            .formatted(name));
+        }
+        SqlBatchWorker.Mode mode = mode();
+        SqlCheckpointStore store = prepare(unprepared, database);
         return start(
                 store,
                 new SqlBatchWorker<>(
@@ -343,9 +396,20 @@ public final class Processor<E> {
                         selection(),
                         new EventLookup(dispatcher),
                         retries,
-                        handler::handle,
-                        mode(),
+                        new ReadModel<>(readModelTables(), handler, deletions(), onDeletion),
+                        mode,
                         isolation));
+    }
+
+    private ReadModelTables readModelTables() {
+        return new ReadModelTables(name, tables, dispatcher::partitions, startsFromNow);
+    }
+
+    private DeletionPolicy deletions() {
+        if (onDeletion != null) {
+            return DeletionPolicy.HANDLE;
+        }
+        return allowsExpired || tables.isEmpty() ? DeletionPolicy.IGNORE : DeletionPolicy.FAIL;
     }
 
     /**
@@ -354,6 +418,10 @@ public final class Processor<E> {
      * {@link Subscription#hasCaughtUp}. An instance that has ended, for example with a {@link
      * DivergedException}, must be closed and started again.
      *
+     * @throws ExpiredEventsException if the replay would stop at an expired or erased event. The
+     *     read model is then unchanged
+     * @throws ProjectionException if a table is missing, or the checkpoints belong to another
+     *     schema
      * @throws IllegalStateException if the transaction fails, or the processor {@linkplain
      *     #startFromNow starts from now}
      */
@@ -373,7 +441,16 @@ public final class Processor<E> {
                             .formatted(name));
         }
         try {
-            new ProjectionReset(withTablePolicy(store, database), selection()).run(cleaner::clear);
+            if (!allowsExpired) {
+                new HistoryGapCheck(dispatcher, name, selection(), deletions()).run();
+            }
+            new ProjectionReset(
+                            withTablePolicy(store, database),
+                            selection(),
+                            tables.isEmpty() ? null : readModelTables())
+                    .run(cleaner::clear);
+        } catch (ExpiredEventsException | ProjectionException e) {
+            throw e;
         } catch (Exception e) {
             throw new IllegalStateException("cannot rebuild " + name + ": " + e, e);
         } finally { // a transaction that failed may have committed
@@ -386,13 +463,20 @@ public final class Processor<E> {
     }
 
     private SqlBatchWorker.Mode mode() {
-        if (!isInTimeOrder) {
+        boolean isByPartition =
+                order == null ? parallel > 0 || shareCount > 0 : order == Order.PARTITION;
+        if (order == null && !isByPartition && leases != null) {
+            throw new IllegalArgumentException(
+                    "projection %s calls shareBy, and must state its order: add byPartition() to divide the partitions among the instances, or inTimeOrder() to let one instance apply all events in time order"
+                            .formatted(name));
+        }
+        if (isByPartition) {
             return parallel > 1 ? SqlBatchWorker.Mode.PARALLEL : SqlBatchWorker.Mode.SERIAL;
         }
         if (parallel > 1 || shareCount > 1) {
             throw new IllegalArgumentException(
                     "time order needs one transaction at a time for all partitions, but got parallel %d and %d shares"
-                            .formatted(Math.max(1, parallel), shareCount));
+                            .formatted(Math.max(1, parallel), Math.max(1, shareCount)));
         }
         return SqlBatchWorker.Mode.TIME_ORDER;
     }
@@ -439,7 +523,11 @@ public final class Processor<E> {
     }
 
     private Subscription forEach(CheckpointStore store, EventHandler<E> handler) {
-        if (isInTimeOrder) {
+        if (onDeletion != null) {
+            throw new IllegalArgumentException(
+                    "onDeletion needs intoSql; forEach is not affected by erased events");
+        }
+        if (order == Order.TIME) {
             throw new IllegalArgumentException(
                     "time order needs intoSql, because forEach handles streams independently");
         }
@@ -475,10 +563,9 @@ public final class Processor<E> {
                                 missed,
                                 startsFromNow,
                                 divergenceAdvice(store, worker)),
-                        leases == null ? assignor : leaseAssignor(leases),
+                        leases == null ? assignor : leaseAssignor(leases, worker.isInTimeOrder()),
                         worker,
-                        new ExpiredEventPolicy(
-                                name, failsOnExpired ? ExpiredEventsException::new : null));
+                        new ExpiredEventPolicy(name, allowsExpired));
         boolean canRegister =
                 startsFromNow
                         || !(store instanceof StreamCheckpointStore)
@@ -486,11 +573,8 @@ public final class Processor<E> {
         return new SubscriptionHandle(processor.begin(canRegister));
     }
 
-    private PartitionAssignor leaseAssignor(DataSource database) {
+    private PartitionAssignor leaseAssignor(DataSource database, boolean isInTimeOrder) {
         SqlDatabase table = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
-        if (requiresTables) {
-            table = table.requiringTables();
-        }
         table.prepare();
         return new LeasePartitionAssignor(
                 table, client.pollOf(database), name, dispatcher::partitions, isInTimeOrder);

@@ -1,5 +1,6 @@
 package io.sierra.spring;
 
+import io.sierra.client.Deletion;
 import io.sierra.client.Recorded;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
@@ -40,23 +42,43 @@ final class HandlerMethod {
     /** The projection's {@link OnRebuild} method, if it has one. */
     final @Nullable BeanMethod cleaner;
 
+    /** The projection's {@link OnDeletion} method, if it has one. */
+    final @Nullable BeanMethod onDeletion;
+
+    /** The projection's tables; empty for a reaction. */
+    final List<String> tables;
+
     private final String name;
     private final boolean takesRecorded;
 
-    /** Validates a handler, and takes its entry out of {@code cleaners}. */
+    /** Validates a handler, and takes its entries out of {@code cleaners} and {@code deleters}. */
     private HandlerMethod(
             ConfigurableListableBeanFactory beans,
             Object bean,
             Method method,
             boolean isProjection,
             AnnotationAttributes attributes,
-            Map<String, BeanMethod> cleaners) {
+            Map<String, BeanMethod> cleaners,
+            Map<String, BeanMethod> deleters) {
         this.isProjection = isProjection;
         this.attributes = attributes;
         target = new BeanMethod(bean, method, isProjection);
         name = resolve(attributes.getString("name"), target, beans);
         streams = resolve(attributes.getString("streams"), target, beans);
         cleaner = isProjection ? cleaners.remove(name) : null;
+        onDeletion = isProjection ? deleters.remove(name) : null;
+        String[] named = isProjection ? attributes.getStringArray("tables") : new String[0];
+        tables = Stream.of(named).map(table -> resolve(table, target, beans)).toList();
+        target.rejectIf(
+                isProjection && tables.isEmpty(),
+                "names no tables",
+                "List the tables that the projection changes, as in tables = \"orders\"");
+        target.rejectIf(
+                isProjection
+                        && attributes.getBoolean("inTimeOrder")
+                        && attributes.getBoolean("byPartition"),
+                "sets both inTimeOrder and byPartition",
+                "Remove one of them");
         target.rejectIf(
                 method.getParameterCount() != 1,
                 "has %d parameters".formatted(method.getParameterCount()),
@@ -88,6 +110,7 @@ final class HandlerMethod {
                 continue;
             }
             Map<String, BeanMethod> cleaners = findCleaners(beans, name, type);
+            Map<String, BeanMethod> deleters = findDeleters(beans, name, type);
             for (var kind : List.of(Projection.class, Reaction.class)) {
                 MethodIntrospector.MetadataLookup<AnnotationAttributes> lookup =
                         method ->
@@ -101,7 +124,8 @@ final class HandlerMethod {
                                     annotated.getKey(),
                                     kind == Projection.class,
                                     annotated.getValue(),
-                                    cleaners);
+                                    cleaners,
+                                    deleters);
                     handler.target.rejectIf(
                             !beans.isSingleton(name) || beans.getBean(name) instanceof ScopedObject,
                             "belongs to a scoped bean",
@@ -119,6 +143,12 @@ final class HandlerMethod {
                         "%s empties \"%s\", but its bean has no projection of that name"
                                 .formatted(cleaner, projection),
                         "Give @OnRebuild the name of a @Projection in the same bean");
+            });
+            deleters.forEach((projection, deleter) -> {
+                throw new SierraSetupException(
+                        "%s handles the deletions of \"%s\", but its bean has no projection of that name"
+                                .formatted(deleter, projection),
+                        "Give @OnDeletion the name of a @Projection in the same bean");
             });
         }
         return found;
@@ -168,8 +198,38 @@ final class HandlerMethod {
         return found;
     }
 
+    /** Finds the {@link OnDeletion} methods of a bean, by projection name. */
+    private static Map<String, BeanMethod> findDeleters(
+            ConfigurableListableBeanFactory beans, String beanName, Class<?> type) {
+        Map<String, BeanMethod> found = new TreeMap<>();
+        MethodIntrospector.MetadataLookup<OnDeletion> lookup =
+                method -> AnnotatedElementUtils.findMergedAnnotation(method, OnDeletion.class);
+        MethodIntrospector.selectMethods(type, lookup)
+                .forEach((method, annotation) -> {
+                    var deleter =
+                            new BeanMethod(
+                                    beans.getBean(beanName), method, /* isInTransaction= */ true);
+                    deleter.rejectIf(
+                            !List.of(method.getParameterTypes()).equals(List.of(Deletion.class)),
+                            "does not take a deletion",
+                            "Declare exactly one parameter of the type Deletion");
+                    BeanMethod other =
+                            found.put(resolve(annotation.value(), deleter, beans), deleter);
+                    deleter.rejectIf(
+                            other != null,
+                            "belongs to the same projection as " + other,
+                            "Handle all deletions of the projection in one method");
+                });
+        return found;
+    }
+
     String name() {
         return name;
+    }
+
+    /** Returns the name with the version, under which the checkpoints are stored. */
+    String processorName() {
+        return name + "-" + attributes.get("version");
     }
 
     /** Calls the method with a batch, or with the only event of the list. */

@@ -29,12 +29,25 @@ final class ProcessorFactory {
     /** Receives the subscription of each processor that is started. */
     interface Listener extends Consumer<Subscription> {}
 
+    /**
+     * The events that a processor delivers together, and that share a span: a projection's batch,
+     * or one event of a reaction.
+     *
+     * @param shared holds the span from the first handler call to the last
+     */
+    record Delivery(
+            HandlerMethod handler, List<Recorded<Object>> events, Observation.Context shared) {}
+
     /** The Micrometer observation context of one handler call. */
     static final class HandlerCallContext extends Observation.Context {
-        final List<Recorded<Object>> events;
+        final Delivery delivery;
 
-        private HandlerCallContext(List<Recorded<Object>> events) {
-            this.events = events;
+        /** True if no other call of the delivery follows. */
+        final boolean isLast;
+
+        private HandlerCallContext(Delivery delivery, boolean isLast) {
+            this.delivery = delivery;
+            this.isLast = isLast;
         }
     }
 
@@ -76,11 +89,8 @@ final class ProcessorFactory {
                 beans.getBeanProvider(ObservationRegistry.class)
                         .getIfUnique(() -> ObservationRegistry.NOOP);
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
-        if (handler.attributes.getBoolean("failOnExpiredEvents")) {
-            processor = processor.failOnExpiredEvents();
-        }
-        if (settings.requireTables()) {
-            processor = processor.requireTables();
+        if (handler.attributes.getBoolean("allowExpired")) {
+            processor = processor.allowExpired();
         }
         if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {
             processor = processor.startFromNow();
@@ -108,8 +118,7 @@ final class ProcessorFactory {
                                 new SpringTransactions(
                                         database,
                                         uniqueBean(PlatformTransactionManager.class, handler, "")));
-        Processor<Object> projection =
-                handler.attributes.getBoolean("inTimeOrder") ? shared.inTimeOrder() : shared;
+        Processor<Object> projection = asProjection(handler, shared);
         BeanMethod cleaner = handler.cleaner;
         return new StartedProcessor(
                 projection.intoSql(
@@ -128,6 +137,31 @@ final class ProcessorFactory {
                                             cleaner.invoke();
                                             PersistenceContexts.flushAndClear();
                                         }));
+    }
+
+    /** Adds the options that only a projection has. */
+    private static Processor<Object> asProjection(
+            HandlerMethod handler, Processor<Object> processor) {
+        List<String> tables = handler.tables;
+        Processor<Object> named =
+                processor.tables(tables.get(0), tables.stream().skip(1).toArray(String[]::new));
+        Processor<Object> ordered =
+                isInTimeOrder(handler) ? named.inTimeOrder() : named.byPartition();
+        BeanMethod onDeletion = handler.onDeletion;
+        if (onDeletion == null) {
+            return ordered;
+        }
+        return ordered.onDeletion((connection, deletion) -> {
+            publishIsolation(handler.target.transaction.getIsolationLevel());
+            onDeletion.invoke(deletion);
+            PersistenceContexts.flushAndClear();
+        });
+    }
+
+    private static boolean isInTimeOrder(HandlerMethod handler) {
+        int parallel = handler.attributes.getNumber("parallel");
+        return handler.attributes.getBoolean("inTimeOrder")
+                || (parallel == 1 && !handler.attributes.getBoolean("byPartition"));
     }
 
     /**
@@ -156,14 +190,17 @@ final class ProcessorFactory {
     private static void handle(
             HandlerMethod handler, List<Recorded<Object>> events, ObservationRegistry registry)
             throws Exception {
+        Delivery delivery = new Delivery(handler, events, new Observation.Context());
         int step = handler.takesBatch ? events.size() : 1;
         for (int first = 0; first < events.size(); first += step) {
             List<Recorded<Object>> part = events.subList(first, first + step);
+            boolean isLast = first + step == events.size();
             Observation.createNotStarted(
-                            "sierra.handler", () -> new HandlerCallContext(part), registry)
+                            "sierra.handler",
+                            () -> new HandlerCallContext(delivery, isLast),
+                            registry)
                     .contextualName(handler.name())
-                    .lowCardinalityKeyValue(
-                            "processor", handler.name() + "-" + handler.attributes.get("version"))
+                    .lowCardinalityKeyValue("processor", handler.processorName())
                     .observeChecked(() -> {
                         handler.call(part);
                         if (handler.isProjection) {

@@ -20,6 +20,13 @@ public @interface Projection {
     /** The unique name under which the checkpoints are stored. May contain placeholders. */
     String name();
 
+    /**
+     * The tables that only this projection changes, named as in SQL. The projection stops if a
+     * table is missing, was emptied by other code, or has rows although the checkpoints are lost.
+     * May contain placeholders.
+     */
+    String[] tables();
+
     /** Increase the version to replay all events with new checkpoints. */
     int version() default 1;
 
@@ -29,12 +36,21 @@ public @interface Projection {
      */
     String streams() default "";
 
-    /** The number of concurrent transactions per instance; 1 means one across all instances. */
+    /**
+     * The number of concurrent transactions per instance; 1 means one across all instances. A
+     * higher number implies {@link #byPartition}.
+     */
     int parallel() default 1;
 
     /**
-     * Whether to handle the events of all partitions in time order, as a read model that joins
-     * streams needs. One instance then handles all events. Requires {@code parallel = 1}.
+     * Whether events are ordered only within each partition, and the instances divide the
+     * partitions. By default, one instance handles all events in time order.
+     */
+    boolean byPartition() default false;
+
+    /**
+     * Whether the projection depends on time order, as a read model that joins streams does.
+     * Startup then fails if {@link #parallel} or {@link #byPartition} selects another order.
      */
     boolean inTimeOrder() default false;
 
@@ -45,10 +61,10 @@ public @interface Projection {
     boolean requiredForReadiness() default false;
 
     /**
-     * Whether the projection stops at events that were trimmed or expired before it could read
-     * them. By default, it skips them, logs a warning and reports them in its state.
+     * Whether the projection skips events that were trimmed, expired or erased before it could read
+     * them. By default, it stops. For erased events, see also {@link OnDeletion}.
      */
-    boolean failOnExpiredEvents() default false;
+    boolean allowExpired() default false;
 
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;

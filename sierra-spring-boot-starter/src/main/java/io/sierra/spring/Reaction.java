@@ -39,10 +39,10 @@ public @interface Reaction {
     boolean startFromNow() default false;
 
     /**
-     * Whether the reaction stops at events that were trimmed or expired before it could read them.
-     * By default, it skips them, logs a warning and reports them in its state.
+     * Whether the reaction skips events that were trimmed or expired before it could read them. By
+     * default, it stops.
      */
-    boolean failOnExpiredEvents() default false;
+    boolean allowExpired() default false;
 
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;

@@ -2,6 +2,7 @@ package io.sierra.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.tracing.Tracer;
+import io.micrometer.tracing.propagation.Propagator;
 import io.sierra.client.Codec;
 import io.sierra.client.CommandHandler;
 import io.sierra.client.Jackson3Codec;
@@ -27,6 +28,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -152,10 +154,22 @@ public final class SierraAutoConfiguration {
             TypedEventsBeanFactory typed,
             SierraProperties properties,
             Environment environment) {
+        rejectRemoved(environment, "sierra.patience", "Rename it to sierra.timeout");
+        rejectRemoved(
+                environment,
+                "sierra.processors.require-tables",
+                "Delete it: a projection stops if its tables have rows and its checkpoints are"
+                        + " lost");
         var settings = properties.processors();
-
         return new Processors(
                 beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
+    }
+
+    private static void rejectRemoved(Environment environment, String property, String action) {
+        if (Binder.get(environment).bind(property, String.class).isBound()) {
+            throw new SierraSetupException(
+                    "The property " + property + " is not supported", action);
+        }
     }
 
     @Bean
@@ -186,8 +200,8 @@ public final class SierraAutoConfiguration {
         @Bean
         @ConditionalOnBean(Tracer.class)
         @Order(0) // precedes the default handler, which accepts every observation
-        TraceLinkingHandler sierraTraces(Tracer tracer) {
-            return new TraceLinkingHandler(tracer);
+        TraceLinkingHandler sierraTraces(Tracer tracer, ObjectProvider<Propagator> propagator) {
+            return new TraceLinkingHandler(tracer, propagator.getIfUnique(() -> Propagator.NOOP));
         }
     }
 

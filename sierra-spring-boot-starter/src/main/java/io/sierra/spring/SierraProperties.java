@@ -38,16 +38,13 @@ public record SierraProperties(
      *     that times out is retried with a longer timeout.
      * @param reactionsWithoutDatabase Whether reactions store their checkpoints in SierraDB instead
      *     of a database. If so, the work cannot be shared among instances.
-     * @param requireTables Whether startup fails if a sierra_* table is missing, instead of
-     *     creating the table and handling all events again.
      */
     public record Processing(
             @DefaultValue("true") boolean enabled,
             @DefaultValue("5") int retries,
             @DefaultValue("1s") @DurationUnit(ChronoUnit.SECONDS) Duration retryPause,
             @DefaultValue("30s") @DurationUnit(ChronoUnit.SECONDS) Duration timeLimit,
-            @DefaultValue("false") boolean reactionsWithoutDatabase,
-            @DefaultValue("false") boolean requireTables) {}
+            @DefaultValue("false") boolean reactionsWithoutDatabase) {}
 
     /** Returns the settings as text, without the password. */
     @Override

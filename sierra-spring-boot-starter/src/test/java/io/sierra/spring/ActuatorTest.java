@@ -11,6 +11,7 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
+import io.sierra.client.test.TestDatabases;
 import io.sierra.client.test.TestStore;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.spring.ShopEvent.Placed;
@@ -24,10 +25,13 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -85,7 +89,11 @@ class ActuatorTest {
         final List<Integer> handled = new CopyOnWriteArrayList<>();
         volatile int least = 10;
 
-        @Projection(name = "picky", streams = "order-")
+        MinimumAmountProjection(DataSource database) {
+            var _ = TestDatabases.emptyTable(database);
+        }
+
+        @Projection(name = "picky", tables = "no_rows", streams = "order-")
         void on(Placed placed) {
             if (placed.cents() < least) {
                 throw new IllegalStateException("too little");
@@ -100,6 +108,7 @@ class ActuatorTest {
                 HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                         .header("Content-Type", "application/json")
                         .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01")
+                        .header("tracestate", "vendor=abc")
                         .method(method, BodyPublishers.ofString(body))
                         .build(),
                 BodyHandlers.ofString());
@@ -208,6 +217,14 @@ class ActuatorTest {
         SpanData reaction = linkedToTheRequest("bonus").getLast();
         assertThat(reaction.getTraceId()).isNotEqualTo(TRACE);
         assertThat(reaction.getParentSpanContext().isValid()).isFalse();
+        assertThat(reaction.getLinks().getFirst().getSpanContext().getTraceState().get("vendor"))
+                .isEqualTo("abc");
+        assertThat(attributesOf(reaction))
+                .containsEntry("messaging.system", "sierradb")
+                .containsEntry("messaging.operation.name", "process")
+                .containsEntry("messaging.operation.type", "process")
+                .containsEntry("messaging.consumer.group.name", "bonus")
+                .containsKey("messaging.message.id");
         assertThat(processors.awaitPast("bonus", "account-t", TIMEOUT)).isTrue();
         List<String> parents =
                 client.store(EventTypes.raw()).read("account-t").stream()
@@ -223,6 +240,12 @@ class ActuatorTest {
                 .until(() ->
                         linkedToTheRequest("bonus").stream()
                                 .anyMatch(span -> parents.getLast().contains(span.getSpanId())));
+    }
+
+    private static Map<String, Object> attributesOf(SpanData span) {
+        Map<String, Object> attributes = new HashMap<>();
+        span.getAttributes().forEach((key, value) -> attributes.put(key.getKey(), value));
+        return attributes;
     }
 
     private List<SpanData> linkedToTheRequest(String name) {

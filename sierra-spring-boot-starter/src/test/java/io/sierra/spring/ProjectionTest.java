@@ -61,14 +61,14 @@ class ProjectionTest extends AbstractStarterTest {
     static class JoiningProjection {
         final List<String> streams = new CopyOnWriteArrayList<>();
 
-        @Projection(name = "joining", inTimeOrder = true)
+        @Projection(name = "joining", tables = "orders")
         void on(Recorded<ShopEvent> event) {
             streams.add(event.stream());
         }
     }
 
     @Test
-    void inTimeOrder_replaysStreamsInTheOrderOfTheirAppends() {
+    void projection_replaysStreamsInTheOrderOfTheirAppends() {
         List<String> streams = IntStream.range(0, 50).mapToObj(i -> "order-" + i).toList();
         List<Appended> all =
                 streams.stream().map(stream -> append(stream, new Placed("c", 1))).toList();
@@ -77,17 +77,6 @@ class ProjectionTest extends AbstractStarterTest {
                     awaitPast(context, "joining", all.getLast());
                     assertThat(context.getBean(JoiningProjection.class).streams).isEqualTo(streams);
                 });
-    }
-
-    @Test
-    void requireTables_failsStartup_untilTheTablesExist() {
-        ApplicationContextRunner lenient = withJdbc.withBean(JoiningProjection.class);
-        ApplicationContextRunner strict =
-                lenient.withPropertyValues("sierra.processors.require-tables=true");
-        strict.run(context ->
-                assertThat(context).getFailure().hasStackTraceContaining("migration tool"));
-        lenient.run(context -> assertThat(context).hasNotFailed());
-        strict.run(context -> awaitPast(context, "joining", append("a", new Placed("c", 1))));
     }
 
     @Entity(name = "sales")
@@ -109,7 +98,7 @@ class ProjectionTest extends AbstractStarterTest {
         }
 
         @Transactional(isolation = Isolation.SERIALIZABLE)
-        @Projection(name = "客户")
+        @Projection(name = "客户", tables = "sales")
         void on(Recorded<Placed> stored) throws IOException {
             Sale sale = new Sale();
             sale.stream = stored.stream();
@@ -132,7 +121,7 @@ class ProjectionTest extends AbstractStarterTest {
             this.jdbc = jdbc;
         }
 
-        @Projection(name = "orders", streams = "order-")
+        @Projection(name = "orders", tables = "orders", streams = "order-", byPartition = true)
         void on(Recorded<Placed> stored) {
             streams.add(stored.stream());
             jdbc.sql("INSERT INTO orders VALUES (?)").param(stored.stream()).update();
@@ -140,7 +129,7 @@ class ProjectionTest extends AbstractStarterTest {
     }
 
     record OrdersWithAmounts(JdbcClient jdbc) {
-        @Projection(name = "orders", version = 2, streams = "order-")
+        @Projection(name = "orders", version = 2, tables = "orders_2", streams = "order-")
         void on(Recorded<Placed> stored) {
             jdbc.sql("INSERT INTO orders_2 VALUES (?, ?)")
                     .params(stored.stream(), stored.event().cents())
@@ -151,7 +140,7 @@ class ProjectionTest extends AbstractStarterTest {
     static class BatchProjection {
         final List<Integer> sizes = new CopyOnWriteArrayList<>();
 
-        @Projection(name = "batches")
+        @Projection(name = "batches", tables = "orders")
         void on(List<Recorded<ShopEvent>> events) {
             sizes.add(events.size());
         }
@@ -200,7 +189,7 @@ class ProjectionTest extends AbstractStarterTest {
         }
 
         @Transactional(isolation = Isolation.SERIALIZABLE)
-        @Projection(name = "counter", parallel = 4)
+        @Projection(name = "counter", tables = "sales", parallel = 4)
         void on(Placed placed) {
             jdbc.sql("INSERT INTO sales VALUES (current_setting('transaction_isolation'))")
                     .update();
@@ -291,7 +280,7 @@ class ProjectionTest extends AbstractStarterTest {
     }
 
     record SlowProjection(JdbcClient jdbc) {
-        @Projection(name = "slow")
+        @Projection(name = "slow", tables = "orders")
         void on(ShopEvent event) throws InterruptedException {
             Thread.sleep(1_100);
             jdbc.sql("INSERT INTO orders VALUES ('late')").update();

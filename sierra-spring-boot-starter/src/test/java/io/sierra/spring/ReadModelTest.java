@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
+import io.sierra.client.Deletion;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription.State;
@@ -73,7 +75,7 @@ class ReadModelTest extends AbstractStarterTest {
 
     /** Adds odd amounts with JPA, and even amounts with SQL. */
     record MixedProjection(EntityManager entities, JdbcClient jdbc) {
-        @Projection(name = "mixed")
+        @Projection(name = "mixed", tables = "totals")
         void on(Recorded<Placed> stored) {
             int cents = stored.event().cents();
             if (cents % 2 == 0) {
@@ -98,7 +100,7 @@ class ReadModelTest extends AbstractStarterTest {
             this.jdbc = jdbc;
         }
 
-        @Projection(name = "totals", requiredForReadiness = true)
+        @Projection(name = "totals", tables = "totals", requiredForReadiness = true)
         void on(Placed placed) {
             permits.acquireUninterruptibly();
             jdbc.sql("INSERT INTO totals VALUES ('', ?)").param(placed.cents()).update();
@@ -120,14 +122,30 @@ class ReadModelTest extends AbstractStarterTest {
     }
 
     static class ExpiryHandlers {
-        @Projection(name = "strict projection", failOnExpiredEvents = true)
+        @Projection(name = "strict projection", tables = "totals")
         void strictProjection(Placed placed) {}
 
-        @Reaction(name = "strict reaction", failOnExpiredEvents = true)
+        @Reaction(name = "strict reaction")
         void strictReaction(Placed placed) {}
 
-        @Projection(name = "lenient")
+        @Projection(name = "lenient", tables = "totals", allowExpired = true)
         void lenient(Placed placed) {}
+    }
+
+    record CustomerProjection(JdbcClient jdbc) {
+        @Projection(name = "customers", tables = "${shop.table:totals}")
+        void on(Recorded<Placed> stored) {
+            jdbc.sql("INSERT INTO totals VALUES (?, ?)")
+                    .params(stored.stream(), stored.event().cents())
+                    .update();
+        }
+
+        @OnDeletion("customers")
+        void forget(Deletion deletion) {
+            if (deletion.kind() == Deletion.Kind.ERASED) {
+                jdbc.sql("DELETE FROM totals WHERE stream = ?").param(deletion.stream()).update();
+            }
+        }
     }
 
     static class MisnamedCleaner {
@@ -206,6 +224,40 @@ class ReadModelTest extends AbstractStarterTest {
                         assertThat(awaitEnd(context, name)).contains("have expired");
                     }
                 });
+    }
+
+    @Test
+    void onDeletion_receivesErasures_andLetsTheProjectionPassErasedEvents() {
+        append("a", new Placed("c", 1));
+        client.erase("a", CommandId.of("erase"));
+        withJdbc.withUserConfiguration(CustomerProjection.class)
+                .run(context -> {
+                    awaitPast(context, "customers", append("b", new Placed("c", 2)));
+                    client.erase("b", CommandId.of("erase"));
+                    awaitPast(context, "customers", append("c", new Placed("c", 4)));
+                    assertThat(total()).isEqualTo(4);
+                });
+    }
+
+    @Test
+    void rebuild_restartsAProjectionThatHasLostItsCheckpoints() {
+        append("a", new Placed("c", 3));
+        sql.sql("INSERT INTO totals VALUES ('', 3)").update();
+        withJdbc.withBean(TotalProjection.class)
+                .run(context -> {
+                    assertThat(awaitEnd(context, "totals")).contains("lacks checkpoints");
+
+                    context.getBean(Processors.class).rebuild("totals");
+                    awaitCaughtUp(context, "totals");
+                    assertThat(total()).isEqualTo(3);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sierra.patience", "sierra.processors.require-tables"})
+    void removedProperty_failsStartup(String property) {
+        withJdbc.withPropertyValues(property + "=1")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining(property));
     }
 
     @Test

@@ -43,25 +43,25 @@ class StartupValidationTest extends AbstractStarterTest {
     record WithoutDecider(CommandHandler<String, Integer, ShopEvent> orders) {}
 
     static class WithoutDatabase {
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event) {}
     }
 
     static class DuplicateName {
-        @Projection(name = "größe")
+        @Projection(name = "größe", tables = "t")
         void one(ShopEvent event) {}
 
-        @Projection(name = "größe", version = 2)
+        @Projection(name = "größe", tables = "t", version = 2)
         void two(ShopEvent event) {}
     }
 
     static class TwoParameters {
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event, String stream) {}
     }
 
     static class UntypedParameter {
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(List<Recorded<?>> events) {}
     }
 
@@ -80,31 +80,31 @@ class StartupValidationTest extends AbstractStarterTest {
 
     static class RequiresNewTransaction {
         @Transactional(propagation = Propagation.REQUIRES_NEW)
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event) {}
     }
 
     @jakarta.transaction.Transactional(jakarta.transaction.Transactional.TxType.NOT_SUPPORTED)
     static class TransactionNotSupported {
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event) {}
     }
 
     @Transactional
     static class PrivateHandler {
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         private void on(ShopEvent event) {}
     }
 
     static class OtherTransactionManager {
         @Transactional("readModels")
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event) {}
     }
 
     static class RetryableHandler {
         @Retryable
-        @Projection(name = "a")
+        @Projection(name = "a", tables = "t")
         void on(ShopEvent event) {}
     }
 

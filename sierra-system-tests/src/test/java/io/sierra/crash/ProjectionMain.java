@@ -35,7 +35,7 @@ final class ProjectionMain {
                     events.processor("payments", 1)
                             .streamsWithPrefix(ClientFailoverScenario.ORDERS)
                             .shareBy(database);
-            var _ = copies.intoSql(database, ProjectionMain::insert);
+            var _ = copies.tables("copies").byPartition().intoSql(database, ProjectionMain::insert);
             payments.forEach(database, order -> charge(events, order)).join();
         }
     }

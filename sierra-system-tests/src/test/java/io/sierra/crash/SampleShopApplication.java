@@ -173,6 +173,8 @@ final class SampleShopApplication {
         try {
             events.processor("balances", 1)
                     .streamsWithPrefix(release.streams().getFirst())
+                    .tables("balances", "handled")
+                    .byPartition()
                     .shareBy(database)
                     .missedEvents(MissedEvents.HANDLE)
                     .retry(1, Duration.ofMillis(20))

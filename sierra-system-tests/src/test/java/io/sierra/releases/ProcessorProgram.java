@@ -101,7 +101,7 @@ final class ProcessorProgram implements AutoCloseable {
 
     private void start(String failingStream) {
         processors.add(
-                processor("sql")
+                withTables(processor("sql"))
                         .retry(1, Duration.ofMillis(10))
                         .intoSql(database, (sql, events) -> insert(sql, events, failingStream)));
         processors.add(
@@ -110,6 +110,21 @@ final class ProcessorProgram implements AutoCloseable {
                                 directory.resolve("checkpoints"),
                                 event -> handledWithFiles.add(nameOf(event))));
         processors.add(processor("stream").forEach(event -> handledWithStream.add(nameOf(event))));
+    }
+
+    /** Names the table by reflection, because clients before 0.11.0 lack the method. */
+    @SuppressWarnings("unchecked")
+    private static Processor<RawEvent> withTables(Processor<RawEvent> projection) {
+        try {
+            return (Processor<RawEvent>)
+                    Processor.class
+                            .getMethod("tables", String.class, String[].class)
+                            .invoke(projection, "handled", new String[0]);
+        } catch (NoSuchMethodException e) {
+            return projection;
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("cannot call Processor.tables", e);
+        }
     }
 
     private void stop() {

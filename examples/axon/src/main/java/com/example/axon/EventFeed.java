@@ -40,6 +40,7 @@ final class EventFeed implements AutoCloseable {
         notifications =
                 events.follow()
                         .tag(context)
+                        .allowExpired() // only wakes the readers
                         .from(Positions.latest())
                         .start(event -> onStored(event.sequence()));
         onStored(notifications.positions().next().getOrDefault(partition, 0L) - 1);

@@ -26,6 +26,7 @@ final class Customers {
         }
         events.processor("orders", 1)
                 .streamsWithPrefix("order-{")
+                .tables("orders")
                 .intoSql(database, Customers::insert);
     }
 

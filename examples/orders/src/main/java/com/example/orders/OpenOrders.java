@@ -13,7 +13,7 @@ final class OpenOrders {
     private final Map<String, BigDecimal> open = new LinkedHashMap<>();
     private long changes;
 
-    /** Applies an event. Events arrive one at a time, in order for each order number. */
+    /** Applies an event. Events arrive one at a time, in time order. */
     synchronized void on(Recorded<ShopEvent> stored) {
         String stream = stored.stream();
         String number = stream.substring(stream.indexOf('{') + 1, stream.indexOf('}'));

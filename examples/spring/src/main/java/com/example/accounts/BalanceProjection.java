@@ -13,7 +13,7 @@ class BalanceProjection {
         this.balances = balances;
     }
 
-    @Projection(name = "balances", streams = Account.PREFIX)
+    @Projection(name = "balances", tables = "balance", streams = Account.PREFIX)
     void on(Recorded<AccountEvent> stored) {
         String account = stored.stream().substring(Account.PREFIX.length());
         Balance balance = balances.findById(account).orElseGet(() -> new Balance(account));

@@ -54,7 +54,10 @@ abstract class AbstractDatabaseFaultsTest {
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
     private final Processor<OrderFixture.Event> customers =
-            orders.processor("customers", 1).retry(1, Duration.ofMillis(1));
+            orders.processor("customers", 1)
+                    .tables("customers")
+                    .byPartition()
+                    .retry(1, Duration.ofMillis(1));
 
     AbstractDatabaseFaultsTest(String kind) throws IOException, SQLException {
         this.kind = kind;
@@ -180,6 +183,7 @@ abstract class AbstractDatabaseFaultsTest {
         for (int i = 0; i < CUSTOMERS; i++) {
             TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 0)".formatted(i));
         }
+        customers.rebuild(database, _ -> {}); // accepts the initial rows
         List<Appended> stored = List.of();
         for (int i = 0; i < 10; i++) {
             stored = place(16);
@@ -238,7 +242,9 @@ abstract class AbstractDatabaseFaultsTest {
                     attempts.incrementAndGet();
                     count(transaction, events);
                 };
-        try (Subscription running = intoSql(customers.retry(0, Duration.ZERO), pool, handler)) {
+        Processor<OrderFixture.Event> unlisted =
+                customers.tables(TestDatabases.emptyTable(database));
+        try (Subscription running = intoSql(unlisted.retry(0, Duration.ZERO), pool, handler)) {
             List<Appended> stored = place(4);
             ProcessorTest.await(() -> attempts.get() > 20);
             isEmpty.set(true);
@@ -536,6 +542,7 @@ abstract class AbstractDatabaseFaultsTest {
         for (int i = 0; i < CUSTOMERS; i++) {
             TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 1)".formatted(i));
         }
+        customers.rebuild(database, _ -> {}); // accepts the initial rows
         List<Appended> stored = place(16);
         Processor<OrderFixture.Event> serializable =
                 customers.parallel(4).isolation(Connection.TRANSACTION_SERIALIZABLE);
@@ -593,7 +600,7 @@ abstract class AbstractDatabaseFaultsTest {
         DataSource pool = FaultyDatabase.pool(database, free);
         if (hasTables) {
             DataSource tenant = FaultyDatabase.initialized(database, change.replace(set, "SET"));
-            customers.rebuild(tenant, _ -> {});
+            customers.tables("visits").rebuild(tenant, _ -> {});
         }
         AtomicBoolean hasFailed = new AtomicBoolean();
         Subscription running =
@@ -670,7 +677,10 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void startAndRebuild_doNotCreateTheDroppedTablesOfARunningProcessor() throws SQLException {
-        try (var _ = orders.processor("other", 1).intoSql(database, (_, _) -> {})) {
+        try (var _ =
+                orders.processor("other", 1)
+                        .tables(TestDatabases.emptyTable(database))
+                        .intoSql(database, (_, _) -> {})) {
             TestDatabases.run(database, "DROP TABLE sierra_positions");
 
             assertThatThrownBy(() -> customers.rebuild(database, _ -> fail("must not clear")))
@@ -689,31 +699,7 @@ abstract class AbstractDatabaseFaultsTest {
 
         customers.rebuild(database, _ -> {});
 
-        assertThat(number("SELECT COUNT(*) FROM sierra_positions")).isZero();
-    }
-
-    @Test
-    void requireTables_rejectsStartAndRebuild_ifATableIsMissing() throws SQLException {
-        Processor<OrderFixture.Event> strict = customers.requireTables();
-        assertThatThrownBy(() -> strict.rebuild(database, _ -> fail("must not clear")))
-                .hasMessageContaining("table sierra_positions is missing");
-        IllegalStateException refused =
-                assertThrows(
-                        IllegalStateException.class, () -> intoSql(strict, database, this::count));
-        assertThat(refused).hasMessageContaining("migration tool");
-        for (String statement : String.valueOf(refused.getMessage()).split("[:;] ", -1)) {
-            if (statement.startsWith("CREATE")) {
-                TestDatabases.run(database, statement);
-            }
-        }
-        try (Subscription running = intoSql(strict, database, this::count)) {
-            awaitPast(running, place(1));
-        }
-        assertCounted(1);
-
-        TestDatabases.run(database, "DROP TABLE sierra_leases");
-        assertThatThrownBy(() -> intoSql(strict.shareBy(database), database, this::count))
-                .hasMessageContaining("table sierra_leases is missing");
+        assertThat(number("SELECT SUM(next_sequence) FROM sierra_positions")).isZero();
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.sierra.client.CommandId;
 import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
 import io.sierra.client.DecisionTransaction;
+import io.sierra.client.Deletion;
 import io.sierra.client.Erased;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
@@ -385,7 +386,8 @@ class ClientManualTest {
                         + " placed TIMESTAMP WITH TIME ZONE)");
         try (SierraClient client = TestStore.open()) {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
-            Processor<OrderEvent> projection = orders.processor("open_orders", 1).shareBy(database);
+            Processor<OrderEvent> projection =
+                    orders.processor("open_orders", 1).tables("open_orders");
             Subscription openOrders =
                     projection.intoSql(
                             database,
@@ -445,6 +447,26 @@ class ClientManualTest {
             assertThat(registry.get("sierra.processor.parked").gauge().value()).isZero();
             reaction.close();
             reaction.join(); // before its folder is deleted
+
+            openOrders.close();
+            openOrders.join();
+            client.erase("order-17", CommandId.of("erase"));
+            Processor<OrderEvent> forgetting =
+                    projection.onDeletion((transaction, deletion) -> {
+                        if (deletion.kind() == Deletion.Kind.ERASED) {
+                            try (var delete =
+                                    transaction.prepareStatement(
+                                            "DELETE FROM open_orders WHERE id = ?")) {
+                                delete.setString(1, deletion.stream());
+                                delete.executeUpdate();
+                            }
+                        }
+                    });
+            assertThat(
+                            forgetting
+                                    .intoSql(database, (_, _) -> {})
+                                    .awaitPast(placed, Duration.ofSeconds(20)))
+                    .isTrue();
         }
     }
 

@@ -349,7 +349,8 @@ class ClientTrimTest {
         String positions = "$processor-mails-1";
         append(3);
         client.trim(STREAM, 1);
-        Processor<OrderFixture.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
+        Processor<OrderFixture.Event> mails =
+                orders.processor("mails", 1).allowExpired().retry(0, Duration.ZERO);
         Queue<Long> sent = new ConcurrentLinkedQueue<>();
         EventHandler<OrderFixture.Event> send =
                 stored -> {
@@ -387,7 +388,7 @@ class ClientTrimTest {
         BlockingQueue<Recorded<RawEvent>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Recorded<RawEvent>> given = new LinkedBlockingQueue<>();
 
-        try (var _ = raw.follow().stream(STREAM, 1).start(events::add);
+        try (var _ = raw.follow().stream(STREAM, 1).allowExpired().start(events::add);
                 var _ = raw.follow().streamsWithPrefix("$erased").start(given::add)) {
             append(1);
 

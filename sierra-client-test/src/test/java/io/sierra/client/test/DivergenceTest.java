@@ -145,7 +145,9 @@ class DivergenceTest {
     }
 
     private Subscription project(DataSource database) {
-        return totals.intoSql(database, (_, events) -> handled.addAndGet(events.size()));
+        return totals.tables(TestDatabases.emptyTable(database))
+                .byPartition()
+                .intoSql(database, (_, events) -> handled.addAndGet(events.size()));
     }
 
     @Test
@@ -221,7 +223,10 @@ class DivergenceTest {
         Appended backup = place(1);
         Appended lost = place(3);
         stopAfter(project(database), lost);
-        Subscription withoutPartitions = totals.share(999, 1000).intoSql(database, (_, _) -> {});
+        Subscription withoutPartitions =
+                totals.tables(TestDatabases.emptyTable(database))
+                        .share(999, 1000)
+                        .intoSql(database, (_, _) -> {});
         awaitPast(withoutPartitions, lost);
 
         restore(backup, 0);
@@ -410,6 +415,7 @@ class DivergenceTest {
         List<String> streams = Collections.synchronizedList(new ArrayList<>());
         Subscription running =
                 orders.follow()
+                        .byPartition()
                         .from(Positions.parse(partition + "=1"))
                         .start(event -> streams.add(event.stream()));
         awaitPast(running, other);

@@ -141,7 +141,11 @@ class EventSelectionTest {
                 switch (kind) {
                     case "folder" -> processor.forEach(folder, noting);
                     case "stream" -> processor.forEach(noting);
-                    default -> processor.intoSql(database(), inserting);
+                    default ->
+                            processor
+                                    .tables("handled")
+                                    .byPartition()
+                                    .intoSql(database(), inserting);
                 });
         return started.getLast();
     }

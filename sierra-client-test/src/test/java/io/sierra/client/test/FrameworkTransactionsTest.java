@@ -26,7 +26,10 @@ class FrameworkTransactionsTest {
     private final DataSource database = TestDatabases.openH2();
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final Processor<OrderFixture.Event> processor =
-            client.store(OrderFixture.TYPES).processor("größe", 1).retry(0, Duration.ZERO);
+            client.store(OrderFixture.TYPES)
+                    .processor("größe", 1)
+                    .tables(TestDatabases.emptyTable(database))
+                    .retry(0, Duration.ZERO);
     private final Appended paid =
             client.store(OrderFixture.TYPES)
                     .append("客户", ExpectedVersion.any(), new OrderFixture.Paid("p"));

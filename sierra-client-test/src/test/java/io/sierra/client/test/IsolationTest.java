@@ -70,7 +70,9 @@ class IsolationTest {
                                         ExpectedVersion.any(),
                                         new OrderFixture.Paid("cash")))
                         .toList();
-        Subscription running = processor.intoSql(database, handler);
+        Processor<OrderFixture.Event> seeded = processor.tables("total");
+        seeded.rebuild(database, _ -> {}); // accepts the initial row
+        Subscription running = seeded.intoSql(database, handler);
         assertThat(stored).allMatch(one -> running.awaitPast(one, Duration.ofMinutes(1)));
         running.close();
         running.join();
@@ -99,10 +101,12 @@ class IsolationTest {
     @Test
     void queryBeforeTheHandler_keepsTheLevel() throws IOException, SQLException {
         Set<String> levels = ConcurrentHashMap.newKeySet();
+        DataSource database = TestDatabases.open("PostgreSQL");
         Subscription running =
                 total.isolation(Connection.TRANSACTION_SERIALIZABLE)
+                        .tables(TestDatabases.emptyTable(database))
                         .intoSql(
-                                withTenant(TestDatabases.open("PostgreSQL")),
+                                withTenant(database),
                                 (transaction, _) ->
                                         levels.add(
                                                 query(transaction, "SHOW transaction_isolation")));

@@ -57,7 +57,7 @@ class MySqlErrorsTest {
                 };
         try (SierraClient client = TestStore.open(/* nodes= */ null)) {
             var events = client.store(EventTypes.raw());
-            var processor = events.processor("values", 1).inTimeOrder().retry(0, Duration.ZERO);
+            var processor = events.processor("values", 1).tables("t").retry(0, Duration.ZERO);
             events.append("a", ExpectedVersion.any(), new RawEvent(invalid, new byte[0]));
             var later = events.append("b", ExpectedVersion.any(), new RawEvent(valid, new byte[0]));
 

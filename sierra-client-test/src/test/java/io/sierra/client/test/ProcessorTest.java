@@ -67,7 +67,10 @@ class ProcessorTest {
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
     private final Processor<OrderFixture.Event> totals =
-            orders.processor("größe", 1).retry(1, Duration.ofMillis(1));
+            orders.processor("größe", 1)
+                    .tables("totals")
+                    .byPartition()
+                    .retry(1, Duration.ofMillis(1));
 
     ProcessorTest(String kind) throws IOException, SQLException {
         database = TestDatabases.open(kind);
@@ -262,6 +265,8 @@ class ProcessorTest {
                 Subscription subscription =
                         other.store(OrderFixture.TYPES)
                                 .processor("größe", 1)
+                                .tables("totals")
+                                .byPartition()
                                 .intoSql(database, ProcessorTest::count)) {
             assertThatThrownBy(subscription::join)
                     .hasMessageContaining("größe-1 has handled")
@@ -377,6 +382,7 @@ class ProcessorTest {
             AtomicInteger events = new AtomicInteger();
             try (Subscription next =
                     orders.processor("größe", 2)
+                            .tables(TestDatabases.emptyTable(database))
                             .intoSql(database, (_, batch) -> events.addAndGet(batch.size()))) {
                 awaitPast(next, stored);
                 assertThat(events).hasValue(STREAMS);

@@ -75,9 +75,14 @@ class ProcessorTimingTest {
             case "file" -> builder.forEach(folder, this::handle);
             case "stream" -> builder.forEach(this::handle);
             case "table" -> builder.forEach(database, this::handle);
-            case "time order" -> start(builder.inTimeOrder(), "projection");
-            default -> builder.intoSql(database, (_, batch) -> batch.forEach(this::handle));
+            case "time order" -> project(builder.inTimeOrder());
+            default -> project(builder.byPartition());
         };
+    }
+
+    private Subscription project(Processor<OrderFixture.Event> builder) {
+        return builder.tables(TestDatabases.emptyTable(database))
+                .intoSql(database, (_, batch) -> batch.forEach(this::handle));
     }
 
     private static void awaitPast(Subscription running, Appended last) {
@@ -106,7 +111,7 @@ class ProcessorTimingTest {
         Appended last = append(PAID, PAID, PAID);
         var _ = client.trim("order-1", 1);
         Scheduler.process().latencyMillis = 600;
-        Subscription running = start(processor, "file");
+        Subscription running = start(processor.allowExpired(), "file");
         awaitPast(running, last);
         assertThat(running.state().reason()).isEqualTo("skipped expired events: at least 2");
     }
@@ -133,20 +138,18 @@ class ProcessorTimingTest {
                 "UPDATE sierra_positions SET next_sequence = 1 WHERE partition_id = "
                         + last.partition();
         Subscription running =
-                processor
-                        .failOnExpiredEvents()
-                        .forEach(
-                                database,
-                                event -> {
-                                    if (event.version() == 0) {
-                                        Scheduler.sleep(1_000); // all events arrive
-                                        var _ = client.trim("order-1", 0);
-                                        TestDatabases.run(database, advance);
-                                    } else if (event.version() == 2) {
-                                        Scheduler.sleep(10_000); // outlasts a handover
-                                    }
-                                    handle(event);
-                                });
+                processor.forEach(
+                        database,
+                        event -> {
+                            if (event.version() == 0) {
+                                Scheduler.sleep(1_000); // all events arrive
+                                var _ = client.trim("order-1", 0);
+                                TestDatabases.run(database, advance);
+                            } else if (event.version() == 2) {
+                                Scheduler.sleep(10_000); // outlasts a handover
+                            }
+                            handle(event);
+                        });
         awaitPast(running, last);
         assertThat(handled).containsExactly(0L, 1L, 2L);
     }
@@ -237,7 +240,10 @@ class ProcessorTimingTest {
     void eventThatIsParkedAndRewoundDuringItsTransaction_staysParked() throws SQLException {
         Appended last = append(PAID);
         Subscription slow =
-                processor.parallel(2).intoSql(database, (_, _) -> Scheduler.sleep(5_000));
+                processor
+                        .tables(TestDatabases.emptyTable(database))
+                        .parallel(2)
+                        .intoSql(database, (_, _) -> Scheduler.sleep(5_000));
         Scheduler.sleep(1_000);
         failingVersion = 0;
         Subscription failing = start(processor.parallel(2), "projection");

@@ -59,7 +59,7 @@ class ReplayTest {
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
     private final Processor<OrderFixture.Event> processor =
-            orders.processor("größe", 1).retry(0, Duration.ZERO);
+            orders.processor("größe", 1).tables("seen").byPartition().retry(0, Duration.ZERO);
 
     ReplayTest(String kind) throws IOException, SQLException {
         database = TestDatabases.open(kind);
@@ -218,14 +218,14 @@ class ReplayTest {
         Appended last = append("order-1", PLACED);
         Processor<OrderFixture.Event> selected = ordered(inTimeOrder).streamsWithPrefix("order-");
 
-        Subscription strict = selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert);
+        Subscription strict = selected.intoSql(database, ReplayTest::insert);
         assertThat(strict.awaitPast(last, TIMEOUT)).isFalse();
         assertThatThrownBy(strict::join)
                 .isInstanceOf(ExpiredEventsException.class)
                 .hasMessageContaining("stream order-1");
         assertThat(rows()).isZero();
 
-        Subscription lenient = selected.intoSql(database, ReplayTest::insert);
+        Subscription lenient = selected.allowExpired().intoSql(database, ReplayTest::insert);
         awaitPast(lenient, List.of(last));
         assertThat(rows()).isEqualTo(3);
         assertThat(lenient.state())
@@ -240,8 +240,7 @@ class ReplayTest {
 
         client.trimBefore("order-1", 13); // already handled
         awaitPast(
-                selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert),
-                List.of(append("order-1", PLACED)));
+                selected.intoSql(database, ReplayTest::insert), List.of(append("order-1", PLACED)));
     }
 
     @Test
@@ -249,13 +248,11 @@ class ReplayTest {
         append("order-1", PLACED);
         Appended last = append("order-1", PAID);
         Subscription strict =
-                processor
-                        .failOnExpiredEvents()
-                        .intoSql(
-                                database,
-                                (_, _) -> {
-                                    throw new IllegalStateException("a bug");
-                                });
+                processor.intoSql(
+                        database,
+                        (_, _) -> {
+                            throw new IllegalStateException("a bug");
+                        });
         ParkedEvents parked = processor.parked(database);
         ProcessorTest.await(() -> parked.list().size() == 2);
         client.trimBefore("order-1", 1);
@@ -267,7 +264,7 @@ class ReplayTest {
         assertThat(parked.list().get(0).reason()).contains("ExpiredEventsException");
 
         parked.retry("order-1");
-        Subscription lenient = processor.intoSql(database, ReplayTest::insert);
+        Subscription lenient = processor.allowExpired().intoSql(database, ReplayTest::insert);
         awaitPast(lenient, List.of(last));
         assertThat(rows()).isOne();
         ProcessorTest.await(
@@ -352,7 +349,9 @@ class ReplayTest {
     void awaitPast_ofStreamSubscription_isTrueForDeletedEvent() {
         Appended deleted = append("cart-1", PLACED);
         client.trimAll("cart-1", CommandId.of("delete"));
-        awaitPast(orders.follow().stream("cart-1", 0).start(_ -> {}), List.of(deleted));
+        awaitPast(
+                orders.follow().stream("cart-1", 0).allowExpired().start(_ -> {}),
+                List.of(deleted));
     }
 
     /**
@@ -371,7 +370,9 @@ class ReplayTest {
                                             .shareBy(counted);
                             return i % 2 == 0
                                     ? idle.forEach(counted, _ -> {})
-                                    : idle.inTimeOrder().intoSql(counted, ReplayTest::insert);
+                                    : idle.tables("seen")
+                                            .inTimeOrder()
+                                            .intoSql(counted, ReplayTest::insert);
                         })
                         .toList();
         ProcessorTest.await(() -> all.stream().allMatch(Subscription::hasCaughtUp));
@@ -392,7 +393,7 @@ class ReplayTest {
         try (SierraClient restored = TestStore.open(/* nodes= */ null)) {
             TypedEvents<OrderFixture.Event> events = restored.store(OrderFixture.TYPES);
             Appended only = events.append("order-0", ExpectedVersion.any(), PAID);
-            Processor<OrderFixture.Event> same = events.processor("größe", 1);
+            Processor<OrderFixture.Event> same = events.processor("größe", 1).tables("seen");
             try (Subscription diverged = same.intoSql(database, ReplayTest::insert)) {
                 assertThatThrownBy(diverged::join).isInstanceOf(DivergedException.class);
             }

@@ -110,6 +110,7 @@ class SchemaEvolutionTest {
     private static <E> Subscription project(
             TypedEvents<E> program, DataSource database, List<Object> handled) {
         return program.processor("totals", 1)
+                .tables(TestDatabases.emptyTable(database))
                 .intoSql(
                         database,
                         (_, events) -> events.forEach(stored -> handled.add(stored.event())));

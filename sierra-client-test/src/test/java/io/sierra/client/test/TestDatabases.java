@@ -133,6 +133,16 @@ public final class TestDatabases {
                 .start();
     }
 
+    /** Returns the name of a table for a projection that writes no rows, and creates the table. */
+    public static String emptyTable(DataSource database) {
+        try {
+            run(database, "CREATE TABLE IF NOT EXISTS no_rows (id INT)");
+        } catch (SQLException e) {
+            throw new IllegalStateException(e);
+        }
+        return "no_rows";
+    }
+
     public static void run(DataSource database, String sql) throws SQLException {
         try (Connection connection = database.getConnection();
                 Statement statement = connection.createStatement()) {

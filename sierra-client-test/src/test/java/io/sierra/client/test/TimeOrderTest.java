@@ -88,6 +88,7 @@ class TimeOrderTest {
     private Processor<OrderFixture.Event> ordered() {
         return client.store(OrderFixture.TYPES)
                 .processor("größe", 1)
+                .tables("seen")
                 .inTimeOrder()
                 .retry(1, Duration.ofMillis(1));
     }
@@ -207,7 +208,6 @@ class TimeOrderTest {
             CompletableFuture<Boolean> isBusy = new CompletableFuture<>();
             try (Subscription running =
                     ordered()
-                            .failOnExpiredEvents()
                             .intoSql(
                                     database,
                                     (transaction, events) -> {
@@ -272,6 +272,7 @@ class TimeOrderTest {
         }
         try (Subscription old =
                 older.processor("paid", 1)
+                        .tables("seen")
                         .inTimeOrder()
                         .shareBy(database)
                         .intoSql(database, TimeOrderTest::insert)) {
@@ -281,6 +282,7 @@ class TimeOrderTest {
 
             try (Subscription next =
                     newer.processor("paid", 1)
+                            .tables("seen")
                             .inTimeOrder()
                             .shareBy(database)
                             .intoSql(database, TimeOrderTest::insert)) {

@@ -5,8 +5,13 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
-/** An undecoded event from the server, without its partition key and transaction id. */
+/**
+ * An undecoded event from the server, without its partition key and transaction id.
+ *
+ * @param formerName the name of an erased event before its erasure; null if the reply has none
+ */
 public record StoredEvent(
         UUID id,
         int partition,
@@ -16,7 +21,8 @@ public record StoredEvent(
         String stream,
         String name,
         byte[] metadata,
-        byte[] payload) {
+        byte[] payload,
+        @Nullable String formerName) {
 
     /** Fields in the order in which the server sends them. */
     private static final RespKeys FIELDS =
@@ -31,13 +37,38 @@ public record StoredEvent(
                     "stream_id",
                     "event_name",
                     "metadata",
-                    "payload");
+                    "payload",
+                    "erased");
 
     /** The name that the server reports for an erased event. */
     public static final String ERASED_NAME = "$erased";
 
     private static final UUID NO_ID = new UUID(0, 0);
     private static final byte[] EMPTY = {};
+
+    /** Creates an event without a former name. */
+    public StoredEvent(
+            UUID id,
+            int partition,
+            long sequence,
+            long version,
+            long timestampMillis,
+            String stream,
+            String name,
+            byte[] metadata,
+            byte[] payload) {
+        this(
+                id,
+                partition,
+                sequence,
+                version,
+                timestampMillis,
+                stream,
+                name,
+                metadata,
+                payload,
+                /* formerName= */ null);
+    }
 
     /** Reads an event, skipping any fields that newer servers add. */
     public static StoredEvent read(RespReader in) throws IOException {
@@ -53,6 +84,7 @@ public record StoredEvent(
         String name = "";
         byte[] metadata = EMPTY;
         byte[] payload = EMPTY;
+        String formerName = null;
         long count = in.number();
         for (int i = 0; i < count; i++) {
             switch (FIELDS.next(in, i)) {
@@ -65,11 +97,21 @@ public record StoredEvent(
                 case 8 -> name = in.text();
                 case 9 -> metadata = bytes(in);
                 case 10 -> payload = bytes(in);
+                case 11 -> formerName = in.text();
                 default -> in.skip();
             }
         }
         return new StoredEvent(
-                id, partition, sequence, version, timestampMillis, stream, name, metadata, payload);
+                id,
+                partition,
+                sequence,
+                version,
+                timestampMillis,
+                stream,
+                name,
+                metadata,
+                payload,
+                formerName);
     }
 
     /** Reads an array of events. */
@@ -84,6 +126,11 @@ public record StoredEvent(
     /** Returns true if the event's payload and metadata are erased. */
     public boolean isErased() {
         return name.equals(ERASED_NAME);
+    }
+
+    /** Returns the name with which the event was appended, even if it is erased. */
+    public String originalName() {
+        return formerName == null ? name : formerName;
     }
 
     private static byte[] bytes(RespReader in) throws IOException {

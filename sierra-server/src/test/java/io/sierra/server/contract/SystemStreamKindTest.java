@@ -217,8 +217,7 @@ class SystemStreamKindTest {
             var events =
                     java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
 
-            try (var strict =
-                    events.processor("strict", 1).failOnExpiredEvents().forEach(_ -> {})) {
+            try (var strict = events.processor("strict", 1).forEach(_ -> {})) {
                 assertThatThrownBy(strict::join)
                         .isInstanceOf(ExpiredEventsException.class)
                         .hasMessageContaining("stream $deadline-report");

@@ -49,7 +49,8 @@ class ConnectionPoolTest {
     private final HikariDataSource pool = new HikariDataSource();
     private final SierraClient client = TestStore.open(/* nodes= */ null);
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
-    private final Processor<OrderFixture.Event> payments = orders.processor("payments", 1);
+    private final Processor<OrderFixture.Event> payments =
+            orders.processor("payments", 1).tables("payments");
     private final SqlHandler<OrderFixture.Event> handler =
             (transaction, events) -> {
                 try (Statement statement = transaction.createStatement()) {

@@ -64,6 +64,7 @@ final class Environment {
         TestDatabases.run(
                 database.source(),
                 "CREATE TABLE effects (number INT, partition_id INT, event_sequence BIGINT)");
+        TestDatabases.run(database.source(), "CREATE TABLE neighbors (number INT)");
         checkpoints = new StoredCheckpoints(setup.kind(), client, database.source(), folder);
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.client.test.simulation;
 
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Processor;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
@@ -61,6 +62,9 @@ final class Instance {
             neighbor =
                     Release.OLD
                             .processor(opened, "neighbor")
+                            .tables("neighbors")
+                            .byPartition()
+                            .allowExpired()
                             .shareBy(database)
                             .intoSql(database, (_, _) -> {});
         }
@@ -77,7 +81,8 @@ final class Instance {
 
     private <E> Processor<E> configure(Processor<E> plain) {
         Processor<E> strict =
-                (setup.failsOnExpired() ? plain.failOnExpiredEvents() : plain)
+                (setup.failsOnExpired() ? plain : plain.allowExpired())
+                        .tables("effects")
                         .missedEvents(setup.missed());
         return switch (setup.sharing()) {
             case NONE -> strict;
@@ -92,7 +97,7 @@ final class Instance {
             case FILE_REACTION -> builder.forEach(environment.folder, handlers::react);
             case STREAM_REACTION -> builder.forEach(handlers::react);
             case SQL_REACTION -> builder.forEach(database, handlers::react);
-            case SERIAL_PROJECTION -> builder.intoSql(database, handlers::project);
+            case SERIAL_PROJECTION -> builder.byPartition().intoSql(database, handlers::project);
             case PARALLEL_PROJECTION -> builder.parallel(3).intoSql(database, handlers::project);
             case TIME_ORDER_PROJECTION ->
                     builder.inTimeOrder().intoSql(database, handlers::project);
@@ -118,7 +123,7 @@ final class Instance {
     private void rebuild(SierraClient opened) {
         long[] commitNanos = {0};
         try {
-            release.processor(opened, Release.PROCESSOR)
+            configure(release.processor(opened, Release.PROCESSOR))
                     .rebuild(
                             database,
                             transaction -> {
@@ -132,7 +137,7 @@ final class Instance {
                                                     _ -> true, /* mustRepeat= */ true);
                                         });
                             });
-        } catch (IllegalStateException e) {
+        } catch (IllegalStateException | ExpiredEventsException e) {
             trace(e.toString());
         }
         checks.onRebuilt(commitNanos[0]);

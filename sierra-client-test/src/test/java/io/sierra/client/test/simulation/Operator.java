@@ -128,6 +128,8 @@ record Operator(Environment environment, Deployment deployment) {
                                         + " ?",
                                 first.partition,
                                 first.sequence());
+                        // The projection would stop if the rewind left its table empty.
+                        SqlDatabase.update(transaction, "INSERT INTO effects VALUES (-1, -1, -1)");
                         SimulatedDatabase.onCommit(
                                 transaction,
                                 () ->

@@ -158,7 +158,7 @@ record RecoveryCheck(Environment environment, Deployment deployment, Operator op
                     SqlDatabase.query(
                             connection,
                             row -> row.getInt(1),
-                            "SELECT number FROM effects ORDER BY number");
+                            "SELECT number FROM effects WHERE number >= 0 ORDER BY number");
             List<Integer> handled =
                     environment.model.events.stream()
                             .filter(event -> event.isHandled)

@@ -1,6 +1,7 @@
 package io.sierra.client.internal.codec;
 
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.id.SystemStreamKind;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,31 @@ import org.jspecify.annotations.Nullable;
  * use the same name.
  */
 public final class SystemEventClassifier {
+    private static final String RECEIPT_PREFIX = "request:";
+
     private SystemEventClassifier() {}
+
+    /**
+     * Returns true if a stream id, or a prefix of ids, is reserved for the receipts of requests.
+     */
+    public static boolean isReceiptStream(String stream) {
+        return stream.startsWith(RECEIPT_PREFIX);
+    }
+
+    /**
+     * Returns false for system streams, snapshots and receipts, whose deletion leaves no gap in the
+     * application's events.
+     */
+    public static boolean isApplicationStream(String stream) {
+        return !SystemStreamKind.isReserved(stream)
+                && !SnapshotStreams.isSnapshotStream(stream)
+                && !isReceiptStream(stream);
+    }
+
+    /** Returns true for a snapshot, even an erased one. */
+    public static boolean isSnapshot(StoredEvent event) {
+        return SnapshotStreams.isSnapshot(event.stream(), event.originalName());
+    }
 
     /** Returns true if a typed consumer of the streams with this prefix skips the event. */
     public static boolean isSkipped(StoredEvent event, String prefix) {

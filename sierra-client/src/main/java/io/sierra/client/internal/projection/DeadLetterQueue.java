@@ -2,8 +2,10 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents.Entry;
 import io.sierra.client.internal.sql.MissingTableException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Lists and retries the parked events in a checkpoint store. */
 public record DeadLetterQueue(CheckpointStore store) {
@@ -14,13 +16,13 @@ public record DeadLetterQueue(CheckpointStore store) {
     public void retry(String stream, boolean skipFirst) {
         var unusedResult =
                 transact(changes -> {
+                    Set<Integer> partitions = new HashSet<>(); // each has its own tombstones
                     for (Entry entry : changes.parked()) {
-                        if (entry.stream().equals(stream)) {
-                            if (skipFirst) {
+                        if (entry.stream().equals(stream) && partitions.add(entry.partition())) {
+                            if (skipFirst && partitions.size() == 1) {
                                 var unused = changes.remove(entry);
                             }
                             changes.retryFirstOf(entry.partition(), stream);
-                            break;
                         }
                     }
                     return true;

@@ -3,10 +3,10 @@ package io.sierra.client.internal.projection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.SnapshotStreams;
-import io.sierra.protocol.id.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -136,23 +136,26 @@ public final class MissedExpiredEventDetector {
     }
 
     /**
-     * Returns true for a selected stream, except for system streams and snapshots, which are
-     * trimmed routinely. Deadline records expire only by prefix, so a trimmed stream with their
+     * Returns true for a selected stream, except for system streams, snapshots and receipts, which
+     * are trimmed routinely. Deadline records expire only by prefix, so a trimmed stream with their
      * prefix is an application's.
      */
     private boolean isSelected(String stream) {
         return prefixes.match(stream)
-                && !SystemStreamKind.isReserved(stream)
-                && (selectsSnapshotStreams || !SnapshotStreams.isSnapshotStream(stream));
+                && (SystemEventClassifier.isApplicationStream(stream)
+                        || (selectsSnapshotStreams && SnapshotStreams.isSnapshotStream(stream)));
     }
 
     /**
-     * Returns true if a retention policy may cover a selected stream. No policy covers a stream
-     * that begins with {@code $}, and such a prefix in a tombstone removes only deadline records.
+     * Returns true if a retention policy may cover a selected stream other than a receipt's. No
+     * policy covers a stream that begins with {@code $}, and such a prefix in a tombstone removes
+     * only deadline records.
      */
     private static boolean overlaps(String prefix, String streams, String exceptions) {
         return !streams.startsWith("$")
                 && !prefix.startsWith("$")
+                && !SystemEventClassifier.isReceiptStream(streams)
+                && !SystemEventClassifier.isReceiptStream(prefix)
                 && (streams.startsWith(prefix) || prefix.startsWith(streams))
                 && IntStream.rangeClosed(0, prefix.length())
                         .noneMatch(length ->

@@ -148,7 +148,7 @@ final class PartitionQueue {
         return true;
     }
 
-    private boolean isAwaited(StoredEvent event) {
+    boolean isAwaited(StoredEvent event) {
         return event.sequence() >= received.end() && isReceiving() && !isOutdated(event);
     }
 

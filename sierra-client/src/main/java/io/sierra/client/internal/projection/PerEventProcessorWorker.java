@@ -93,9 +93,9 @@ public final class PerEventProcessorWorker<E> extends ProcessorWorker<E> {
     }
 
     @Override
-    void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, Recorded<E> event)
+    void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, StoredEvent event)
             throws Exception {
-        handler.handle(event);
+        handler.handle(read(event));
         removeParked(entry);
     }
 }

@@ -2,8 +2,10 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.Appended;
 import io.sierra.client.DivergedException;
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
+import io.sierra.client.ProjectionException;
 import io.sierra.client.SierraException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
@@ -283,7 +285,10 @@ public final class ProcessorRunner extends SubscriptionTask {
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
-        } catch (MissedEventsException | DivergedException e) {
+        } catch (MissedEventsException
+                | DivergedException
+                | ExpiredEventsException
+                | ProjectionException e) {
             throw e;
         } catch (Exception e) {
             failedTicks++;
@@ -306,6 +311,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             SelectionRegistry present;
             try {
                 present = registration.renew();
+                worker.prepare();
                 registration.createStart();
             } finally {
                 firstAttempt.countDown();
@@ -318,7 +324,8 @@ public final class ProcessorRunner extends SubscriptionTask {
                 return true;
             }
             view = view.withBlockedReason("the search for missed events");
-            registration.check(present, closing);
+            boolean needsHistory = worker.isTransactional() && expired.stopsProcessor();
+            registration.check(present, worker.deletions(), needsHistory, closing);
         }
         return false;
     }
@@ -345,6 +352,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Reopens all partitions, as a restart would, if checkpoints have been deleted. */
     private void startOverIfDeleted() throws Exception {
         if (!worker.positions().keySet().containsAll(partitions.keySet())) {
+            worker.prepare();
             registration.createStart();
             LOG.log(
                     Level.WARNING,
@@ -510,8 +518,12 @@ public final class ProcessorRunner extends SubscriptionTask {
                             /* name= */ "",
                             context,
                             registration.history,
-                            new SubscriptionFilter(null, 0, selections.prefixes(), start.keySet()),
-                            selections.names(),
+                            new SubscriptionFilter(
+                                    null,
+                                    0,
+                                    worker.deletions().widen(selections.prefixes()),
+                                    start.keySet()),
+                            worker.deletions().widen(selections.names()),
                             new Positions(new AnchoredPositions(start)),
                             this::onEvent,
                             caughtUp -> {});
@@ -575,8 +587,12 @@ public final class ProcessorRunner extends SubscriptionTask {
                         queue.partition,
                         partition ->
                                 worker.expiryDetector(
-                                        partition, queue.stored(), expired::timeoutMillis));
-        if (!expired.maySkip(queue, detector, sequence, current.batch())) {
+                                        partition,
+                                        queue.stored(),
+                                        expired::timeoutMillis,
+                                        current::mayOmitExpired));
+        long start = queue.receivedCheckpoint().position();
+        if (!expired.maySkip(detector, start, sequence, current.batch())) {
             unchecked.add(queue.partition);
             isPaused = worker.isInTimeOrder();
             return false;

@@ -36,10 +36,23 @@ public record ProcessorSelection(StreamPrefixes prefixes, Map<String, Integer> v
         return prefixes.match(event.stream()) && selects(event.name()) && !skips(event);
     }
 
-    /** Returns true for a system record, unless the processor is raw or names system streams. */
+    /** Returns true for an erased event of the application that this selection would include. */
+    boolean selectedBeforeErasure(StoredEvent event) {
+        return event.isErased()
+                && prefixes.match(event.stream())
+                && selects(event.originalName())
+                && SystemEventClassifier.isApplicationStream(event.stream())
+                && !SystemEventClassifier.isDeadline(event);
+    }
+
+    /**
+     * Returns true for a snapshot, and for a system record unless the processor is raw or names
+     * system streams.
+     */
     boolean skips(StoredEvent event) {
-        return !versions.isEmpty()
-                && SystemEventClassifier.isSkipped(event, prefixes.each().get(0));
+        return SystemEventClassifier.isSnapshot(event)
+                || (!versions.isEmpty()
+                        && SystemEventClassifier.isSkipped(event, prefixes.each().get(0)));
     }
 
     boolean selects(String name) {

@@ -1,5 +1,6 @@
 package io.sierra.client.internal.projection;
 
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.OutcomeUnknownException;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
@@ -27,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,12 +41,12 @@ public abstract class ProcessorWorker<E> {
 
     private static final long LAST_SAVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
+    static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
 
     final KeyedExecutor executor;
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
-    private final ProcessorSelection selection;
+    final ProcessorSelection selection;
     final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
@@ -107,7 +109,7 @@ public abstract class ProcessorWorker<E> {
     abstract void onEvent(PartitionQueue queue, StoredEvent event);
 
     /** Returns true if the events of all partitions must be received and handled in time order. */
-    boolean isInTimeOrder() {
+    public boolean isInTimeOrder() {
         return false;
     }
 
@@ -116,6 +118,14 @@ public abstract class ProcessorWorker<E> {
         return false;
     }
 
+    /** Returns what the processor does about erased events and tombstones. */
+    DeletionPolicy deletions() {
+        return DeletionPolicy.IGNORE;
+    }
+
+    /** Verifies that the processor may resume from its checkpoints, or create missing ones. */
+    void prepare() throws Exception {}
+
     /** Returns the executor key under which a stream's events are handled. */
     abstract Object executorKeyOf(int partition, String stream);
 
@@ -123,7 +133,7 @@ public abstract class ProcessorWorker<E> {
     abstract void park(PartitionQueue queue, StoredEvent event, String reason) throws Exception;
 
     /** Handles a parked event and unparks it, unless another instance already did. */
-    abstract void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, Recorded<E> event)
+    abstract void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, StoredEvent event)
             throws Exception;
 
     Recorded<E> read(StoredEvent event) {
@@ -133,8 +143,13 @@ public abstract class ProcessorWorker<E> {
     /**
      * Returns true if this application version handles the event. If only another version can,
      * pauses the partition at the event.
+     *
+     * @throws ExpiredEventsException if the processor must not pass this erased event
      */
     boolean accepts(PartitionQueue queue, StoredEvent event) {
+        if (deletions().stopsAt(event, selection) && queue.isAwaited(event)) {
+            throw DeletionPolicy.failureAt(event, executor.name);
+        }
         if (knows(event)) {
             return true;
         }
@@ -161,7 +176,8 @@ public abstract class ProcessorWorker<E> {
     }
 
     private boolean knows(StoredEvent event) {
-        return selection.selects(event) && !decoder.isNewer().test(event);
+        return deletions().handles(event, selection)
+                || (selection.selects(event) && !decoder.isNewer().test(event));
     }
 
     private static String describeUnsupported(StoredEvent event) {
@@ -191,6 +207,7 @@ public abstract class ProcessorWorker<E> {
     Map<Integer, PartitionQueue> open(
             Set<Integer> partitions, SelectionRegistry selections, QueueMemoryLimiter memory)
             throws Exception {
+        prepare();
         return store.transact(changes -> {
             Map<Integer, PartitionQueue> queues = new TreeMap<>();
             Map<Integer, AnchoredCheckpoint> anchors = new TreeMap<>();
@@ -269,7 +286,8 @@ public abstract class ProcessorWorker<E> {
             return false;
         }
         MissedExpiredEventDetector detector =
-                expiryDetector(queue.partition, position, () -> TOMBSTONE_TIMEOUT_MILLIS);
+                expiryDetector(
+                        queue.partition, position, () -> TOMBSTONE_TIMEOUT_MILLIS, () -> true);
         try {
             detector.refresh(position, /* batch= */ 0);
             return detector.lastExpired() >= position;
@@ -279,10 +297,13 @@ public abstract class ProcessorWorker<E> {
     }
 
     MissedExpiredEventDetector expiryDetector(
-            int partition, long position, LongSupplier timeoutMillis) {
+            int partition,
+            long position,
+            LongSupplier timeoutMillis,
+            BooleanSupplier mayOmitExpired) {
         return new MissedExpiredEventDetector(
-                (start, visitor) ->
-                        lookup.scanTombstones(partition, start, timeoutMillis.getAsLong(), visitor),
+                new PartitionTombstones(
+                        lookup, partition, selection.prefixes(), timeoutMillis, mayOmitExpired),
                 selection.prefixes(),
                 position);
     }
@@ -658,12 +679,17 @@ public abstract class ProcessorWorker<E> {
         }
     }
 
-    /** Rolls a transaction back because the selections or parked events changed concurrently. */
+    /**
+     * Rolls a transaction back because the selections, parked events or tables changed
+     * concurrently.
+     */
     static final class ConcurrentUpdateException extends Exception {
         private static final long serialVersionUID = 1L;
 
         ConcurrentUpdateException() {
-            super("the event selections or the parked events were changed concurrently");
+            super(
+                    "the event selections, the parked events or the tables were changed"
+                            + " concurrently");
         }
     }
 
@@ -752,10 +778,12 @@ public abstract class ProcessorWorker<E> {
                 expired.beforeSkip("stream " + stream);
                 removeParked(entry);
                 expired.onSkipped(/* events= */ 1);
+            } else if (deletions().stopsAt(event, selection)) {
+                throw DeletionPolicy.failureAt(event, executor.name);
             } else if (!decoder.isVisible().test(event) || selection.skips(event)) {
                 removeParked(entry);
             } else if (knows(event)) {
-                handleParked(queue, entry, read(event));
+                handleParked(queue, entry, event);
             } else {
                 onRetryWaits(stream, describeUnsupported(event));
                 return false;

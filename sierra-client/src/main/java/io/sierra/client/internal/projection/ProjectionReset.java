@@ -6,6 +6,7 @@ import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.protocol.consumer.ProcessorStateKeys;
 import java.sql.Connection;
 import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resets a projection (an event processor that builds a read model), so that its instances replay
@@ -15,8 +16,11 @@ import java.sql.SQLException;
  * checkpoints. Every client version compares that revision before it commits, and reloads its
  * checkpoints if the revision has changed. No transaction that began before the reset can therefore
  * commit after it.
+ *
+ * @param tables null if the application has named none, as for a reaction
  */
-public record ProjectionReset(SqlCheckpointStore store, ProcessorSelection selection) {
+public record ProjectionReset(
+        SqlCheckpointStore store, ProcessorSelection selection, @Nullable ReadModelTables tables) {
     /** The key of the note that identifies the latest reset. */
     static final String NOTE = ProcessorStateKeys.RESET;
 
@@ -47,6 +51,13 @@ public record ProjectionReset(SqlCheckpointStore store, ProcessorSelection selec
             throws Exception {
         SelectionRegistry next = changes.lockSelections().afterReset(selection);
         changes.setSelections(next);
+        if (tables != null) {
+            tables.reset(changes);
+        } else if (!changes.note(ReadModelDefinition.NOTE).isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the rebuild of %s needs the projection's tables: add tables(...) to the processor"
+                            .formatted(changes.processor()));
+        }
         var unused = changes.rewind();
         changes.removeAllParked();
         changes.setNote(StartCheckpointInitializer.NOTE, "");

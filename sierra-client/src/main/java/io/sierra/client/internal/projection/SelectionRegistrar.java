@@ -5,10 +5,13 @@ import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.history.CheckpointDivergenceCheck;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.GapCheck;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.consumer.StreamPrefixes;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
@@ -99,11 +102,18 @@ public final class SelectionRegistrar {
      * Searches for missed events and applies the {@link MissedEvents} policy, normally marking the
      * selection as checked. Changes nothing if another instance changes the selections meanwhile.
      *
+     * @param deletions decides whether erased events count as missed
+     * @param needsHistory whether to fail at expired events, which may have been missed
      * @param closing aborts the search when it reaches zero
      * @throws MissedEventsException if missed events can be neither handled nor skipped
      */
-    void check(SelectionRegistry present, CountDownLatch closing) throws Exception {
-        List<StoredEvent> missed = find(present, closing);
+    void check(
+            SelectionRegistry present,
+            DeletionPolicy deletions,
+            boolean needsHistory,
+            CountDownLatch closing)
+            throws Exception {
+        List<StoredEvent> missed = find(present, deletions, needsHistory, closing);
         if (closing.getCount() == 0) {
             return;
         }
@@ -114,7 +124,8 @@ public final class SelectionRegistrar {
         StoredEvent first = missed.get(0);
         String what =
                 "%s selects events that an earlier release of the application skipped, starting with event %d of stream %s (%s)"
-                        .formatted(processor, first.version(), first.stream(), first.name());
+                        .formatted(
+                                processor, first.version(), first.stream(), first.originalName());
         if (policy == MissedEvents.FAIL || missed.size() > MAX_MISSED) {
             // Withdraw the selection, so that older application versions can continue.
             if (replace(present, present.withoutUnchecked(own), List.of())) {
@@ -170,7 +181,11 @@ public final class SelectionRegistrar {
     }
 
     /** Scans the events before the checkpoints, until enough missed events are found to decide. */
-    private List<StoredEvent> find(SelectionRegistry present, CountDownLatch closing)
+    private List<StoredEvent> find(
+            SelectionRegistry present,
+            DeletionPolicy deletions,
+            boolean needsHistory,
+            CountDownLatch closing)
             throws Exception {
         List<String> names =
                 own.versions().keySet().stream()
@@ -192,9 +207,7 @@ public final class SelectionRegistrar {
         Consumer<StoredEvent> collector =
                 event -> {
                     if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
-                            && !event.isErased()
-                            && own.selects(event)
-                            && !present.wasSelected(event)
+                            && isMissed(event, present, deletions)
                             && missed.size() < enough) {
                         missed.add(withoutContents(event));
                     }
@@ -206,10 +219,11 @@ public final class SelectionRegistrar {
                                 context,
                                 history,
                                 scope,
-                                names,
+                                deletions.widen(names),
                                 new Positions(start),
                                 collector,
                                 positions -> {})
+                        .checking(needsHistory ? gapCheck(present) : GapCheck.NONE)
                         .begin()) {
             while (!hasReached(search.positions(), ends) && missed.size() < enough) {
                 if (closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -222,6 +236,32 @@ public final class SelectionRegistrar {
             }
         }
         return List.copyOf(missed);
+    }
+
+    /** Returns the check for expired events in the streams for which this release selects more. */
+    private GapCheck gapCheck(SelectionRegistry present) {
+        List<String> widened =
+                own.byPrefix()
+                        .filter(part -> !present.wasSelected(part))
+                        .map(part -> part.prefixes().common())
+                        .toList();
+        return widened.isEmpty() || policy == MissedEvents.SKIP
+                ? GapCheck.NONE
+                : new SubscriptionGapCheck(
+                        processor + ", which selects more events than before,",
+                        new EventLookup(context.dispatcher()),
+                        new StreamPrefixes(widened),
+                        /* range= */ null);
+    }
+
+    private boolean isMissed(
+            StoredEvent event, SelectionRegistry present, DeletionPolicy deletions) {
+        if (event.isErased()) {
+            return deletions.stopsAt(event, own)
+                    && present.checked().stream()
+                            .noneMatch(earlier -> earlier.selectedBeforeErasure(event));
+        }
+        return own.selects(event) && !present.wasSelected(event);
     }
 
     private static boolean hasReached(Positions positions, Map<Integer, Long> ends) {
@@ -239,6 +279,7 @@ public final class SelectionRegistrar {
                 event.stream(),
                 event.name(),
                 /* metadata= */ new byte[0],
-                /* payload= */ new byte[0]);
+                /* payload= */ new byte[0],
+                event.formerName());
     }
 }

@@ -111,6 +111,14 @@ public record SelectionRegistry(
         return checked.stream().anyMatch(selection -> selection.selects(event));
     }
 
+    /** Returns true if checked selections have all events of {@code release}, in any version. */
+    boolean wasSelected(ProcessorSelection release) {
+        return release.versions().isEmpty()
+                ? allows(release)
+                : release.versions().keySet().stream()
+                        .allMatch(name -> wasSelected(release.prefixes(), name));
+    }
+
     /** Returns true if a checked selection has all events of this name and these prefixes. */
     boolean wasSelected(StreamPrefixes prefixes, String name) {
         return prefixes.each().stream()

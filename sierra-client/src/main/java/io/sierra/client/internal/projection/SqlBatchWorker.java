@@ -1,7 +1,11 @@
 package io.sierra.client.internal.projection;
 
+import io.sierra.client.Deletion;
 import io.sierra.client.ParkedEvents;
+import io.sierra.client.ProjectionException;
 import io.sierra.client.Recorded;
+import io.sierra.client.RefusedException;
+import io.sierra.client.Transactions;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
@@ -13,8 +17,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +55,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     }
 
     private final SqlCheckpointStore store;
-    private final SqlCheckpointStore.Handler<E> handler;
+    private final ReadModel<E> model;
     private final boolean isParallel;
     private final int isolation;
 
@@ -66,12 +72,12 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             ProcessorSelection selection,
             EventLookup lookup,
             RetryPolicy retries,
-            SqlCheckpointStore.Handler<E> handler,
+            ReadModel<E> model,
             Mode mode,
             int isolation) {
         super(store, executor, decoder, selection, lookup, retries);
         this.store = store;
-        this.handler = handler;
+        this.model = model;
         this.isParallel = mode == Mode.PARALLEL;
         this.arrivals = mode == Mode.TIME_ORDER ? new ArrivalOrderQueue() : null;
         this.isolation = isolation;
@@ -95,13 +101,46 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     }
 
     @Override
-    boolean isInTimeOrder() {
+    public boolean isInTimeOrder() {
         return arrivals != null;
     }
 
     @Override
     boolean isTransactional() {
         return true;
+    }
+
+    @Override
+    DeletionPolicy deletions() {
+        return model.deletions();
+    }
+
+    @Override
+    void prepare() throws Exception {
+        store.transact(
+                Transactions.DEFAULT_ISOLATION,
+                store.newLimit(),
+                changes -> {
+                    model.tables().prepare(changes);
+                    return true;
+                });
+        if (deletions() == DeletionPolicy.HANDLE) {
+            requireReadableTombstones();
+        }
+    }
+
+    /** A subscription silently omits the streams that its user cannot read. */
+    private void requireReadableTombstones() throws Exception {
+        try {
+            lookup.scanTombstones(0, Long.MAX_VALUE, TOMBSTONE_TIMEOUT_MILLIS, tombstone -> {});
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RefusedException refusal) {
+                throw new ProjectionException(
+                        "%s cannot receive deletions (%s). Let the user read the stream $erased"
+                                .formatted(executor.name, refusal.getMessage()));
+            }
+            throw e;
+        }
     }
 
     @Override
@@ -178,7 +217,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                                 boolean takesMore = changes.dialect().hasNoImplicitTransactionEnd();
                                 int done = 0;
                                 do {
-                                    int end = Math.min(done + MAX_BATCH_EVENTS, events.size());
+                                    int end = endOfCall(events, done);
                                     handle(changes, batch, events.subList(done, end));
                                     done = end;
                                 } while (done < events.size()
@@ -194,14 +233,14 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         private void handle(
                 SqlCheckpointStore.SqlOperations changes, EventBatch batch, List<StoredEvent> part)
                 throws Exception {
-            List<Recorded<E>> events = new ArrayList<>(part.size());
+            List<StoredEvent> events = new ArrayList<>(part.size());
             for (StoredEvent event : part) {
                 if (!parkIfStreamIsParked(batch.queueOf(event), event, changes)) {
-                    events.add(read(event));
+                    events.add(event);
                 }
             }
             if (!events.isEmpty()) {
-                changes.call(handler, events);
+                call(changes, events);
                 wasCalled = true;
             }
         }
@@ -222,6 +261,39 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             }
             return batch.events().size() > 1 ? 0 : failures.onFailure(queue, first, reason);
         }
+    }
+
+    /**
+     * Returns the end of the events that one call handles: one deletion, or a run of other events.
+     */
+    private int endOfCall(List<StoredEvent> events, int start) {
+        if (isDeletion(events.get(start))) {
+            return start + 1;
+        }
+        int limit = Math.min(start + MAX_BATCH_EVENTS, events.size());
+        int end = start + 1;
+        while (end < limit && !isDeletion(events.get(end))) {
+            end++;
+        }
+        return end;
+    }
+
+    private boolean isDeletion(StoredEvent event) {
+        return deletions().handles(event, selection);
+    }
+
+    private void call(SqlCheckpointStore.SqlOperations changes, List<StoredEvent> events)
+            throws Exception {
+        if (isDeletion(events.get(0))) {
+            Deletion deletion = DeletionPolicy.deletionOf(events.get(0));
+            changes.call(() ->
+                    Objects.requireNonNull(model.onDeletion())
+                            .handle(changes.connection(), deletion));
+            return;
+        }
+        List<Recorded<E>> decoded = new ArrayList<>(events.size());
+        events.forEach(event -> decoded.add(read(event)));
+        changes.call(() -> model.handler().handle(changes.connection(), decoded));
     }
 
     private static Map<Integer, AnchoredCheckpoint> checkpointsAfter(List<StoredEvent> events) {
@@ -261,7 +333,14 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                                     var unused = changes.lockSelections();
                                 }
                                 requireUnmoved(queues, isLocked, changes);
-                                return moveAfter(transaction, queues, changes);
+                                requireIntactTables(queues, changes);
+                                Map<Integer, AnchoredCheckpoint> moved =
+                                        moveAfter(transaction, queues, changes);
+                                model.tables()
+                                        .recordFilled(
+                                                changes,
+                                                /* isParallel= */ isParallel || !isExclusive);
+                                return moved;
                             });
             queues.forEach(queue ->
                     queue.moveTo(ends.getOrDefault(queue.partition, queue.storedCheckpoint())));
@@ -271,6 +350,15 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                 reopen(queue);
             }
             return false;
+        }
+    }
+
+    private void requireIntactTables(
+            Collection<PartitionQueue> queues, SqlCheckpointStore.SqlOperations changes)
+            throws Exception {
+        if (!model.tables().areIntact(changes)) {
+            queues.forEach(PartitionQueue::close); // the next tick reopens them, or fails
+            throw new ConcurrentUpdateException();
         }
     }
 
@@ -336,7 +424,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     }
 
     @Override
-    void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, Recorded<E> event)
+    void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, StoredEvent event)
             throws Exception {
         commit(
                 queue.partition,
@@ -346,7 +434,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                 changes -> {
                     if (changes.firstOf(queue.partition, entry.stream())
                             .equals(Optional.of(entry))) {
-                        changes.call(handler, List.of(event));
+                        call(changes, List.of(event));
                         // Unpark last, because a statement of the handler may have ended the
                         // transaction.
                         if (!changes.remove(entry)) {

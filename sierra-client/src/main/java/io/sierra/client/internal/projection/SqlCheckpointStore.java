@@ -1,7 +1,6 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.Recorded;
 import io.sierra.client.Transaction;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
@@ -25,11 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps checkpoints, event selections and parked events in the application's database. */
 public final class SqlCheckpointStore implements CheckpointStore {
-    /** The application's handler of a batch, which runs in the checkpoint's transaction. */
-    public interface Handler<E> {
-        void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
-    }
-
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
 
     private static final Table[] TABLES = {
@@ -149,15 +143,15 @@ public final class SqlCheckpointStore implements CheckpointStore {
          *     such as a deadlock. PostgreSQL fails the next statement, but other databases silently
          *     start a new transaction
          */
-        <E> void call(Handler<E> handler, List<Recorded<E>> events) throws Exception {
+        void call(ConnectionSchemaRestorer.Statements handler) throws Exception {
             if (dialect.hasNoImplicitTransactionEnd()) {
-                schema.call(() -> handler.handle(connection, events));
+                schema.call(handler);
                 return;
             }
             // Detect a rollback with a marker row, because CREATE TABLE would release a savepoint.
             String mark = "transaction " + UUID.randomUUID();
             insertText(mark, "");
-            schema.call(() -> handler.handle(connection, events));
+            schema.call(handler);
             if (!deleteText(mark)) {
                 throw new SQLException(
                         "the transaction was rolled back within the handler: a handler must not"
@@ -190,6 +184,12 @@ public final class SqlCheckpointStore implements CheckpointStore {
             update("UPDATE sierra_selections SET selection = ? WHERE processor = ?", text, key);
         }
 
+        private void lockText(String key) throws SQLException {
+            // Unlike FOR UPDATE, an UPDATE makes a transaction fail if its snapshot predates the
+            // previous lock holder's commit.
+            update("UPDATE sierra_selections SET selection = selection WHERE processor = ?", key);
+        }
+
         private boolean deleteText(String key) throws SQLException {
             return update("DELETE FROM sierra_selections WHERE processor = ?", key) > 0;
         }
@@ -210,11 +210,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
         @Override
         public SelectionRegistry lockSelections() throws SQLException {
-            // Unlike FOR UPDATE, an UPDATE makes a transaction fail if its snapshot predates the
-            // previous lock holder's commit.
-            update(
-                    "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
-                    processor);
+            lockText(processor);
             Optional<SelectionRegistry> locked = readSelections(dialect.latestReadSuffix());
             if (locked.isEmpty()) {
                 insertText(processor, "");
@@ -319,14 +315,29 @@ public final class SqlCheckpointStore implements CheckpointStore {
             updateText(anchorKey(partition), checkpoint.toString());
         }
 
+        /** Returns the key of a note's row in {@code sierra_selections}. */
+        String rowOfNote(String key) {
+            return processor + "#" + key;
+        }
+
         @Override
         public String note(String key) throws SQLException {
-            return readText(processor + "#" + key, "").orElse("");
+            return readText(rowOfNote(key), "").orElse("");
+        }
+
+        /** Locks an existing note until the transaction ends, like {@link #lockSelections}. */
+        void lockNote(String key) throws SQLException {
+            lockText(rowOfNote(key));
+        }
+
+        /** Changes an existing note. */
+        void updateNote(String key, String text) throws SQLException {
+            updateText(rowOfNote(key), text);
         }
 
         @Override
         public void setNote(String key, String text) throws SQLException {
-            String row = processor + "#" + key;
+            String row = rowOfNote(key);
             if (!note(key).isEmpty()) {
                 deleteText(row);
             }

@@ -241,6 +241,13 @@ public final class EventLookup {
         return time instanceof RespValue.Int millis ? millis.value() : -1;
     }
 
+    /** Like {@link #generation(String)}, but waits for at most {@code timeoutMillis}. */
+    public StreamGeneration generation(String stream, long timeoutMillis)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream))
+                .get(timeoutMillis, TimeUnit.MILLISECONDS);
+    }
+
     /** Returns true if the event that was stored at this sequence has expired. */
     public boolean hasExpired(String stream, int partition, long sequence) {
 

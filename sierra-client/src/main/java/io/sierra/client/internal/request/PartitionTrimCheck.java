@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  * read after the page.
  */
 public final class PartitionTrimCheck implements TrimCheck {
-    /** Matches a stream prefix that determines the tag of its streams. */
-    private static final Pattern TAGGED = Pattern.compile("[^{]*\\{[^}]+}.*", Pattern.DOTALL);
-
     private final EventLookup lookup;
     private final ScanTarget target;
     private final IntSupplier partition;
@@ -124,9 +120,7 @@ public final class PartitionTrimCheck implements TrimCheck {
         String stream = fields.get("stream");
         String prefix = fields.getOrDefault("prefix", "");
         boolean isIncluded =
-                stream == null
-                        ? !TAGGED.matcher(prefix).matches() || target.includes(prefix)
-                        : target.includes(stream);
+                stream == null ? target.mayIncludePrefix(prefix) : target.includes(stream);
         if (isIncluded) {
             found.add(
                     new Gap(

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToIntFunction;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param key the partition key of the stream or tag; null for a whole partition
  */
 public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, int partition) {
+    /** Matches a stream prefix that determines the tag of its streams. */
+    private static final Pattern TAGGED = Pattern.compile("[^{]*\\{[^}]+}.*", Pattern.DOTALL);
+
     public static ScanTarget ofStream(String stream, PartitionKey key) {
         return new ScanTarget(stream, key, /* partition= */ -1);
     }
@@ -78,8 +82,14 @@ public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, in
         return includes(event.stream());
     }
 
-    boolean includes(String streamId) {
+    /** Returns false for a stream with another tag. */
+    public boolean includes(String streamId) {
         return isStream() || key == null || AppendRequest.keyOf(streamId).equals(key);
+    }
+
+    /** Returns false if all streams with this prefix have another tag. */
+    public boolean mayIncludePrefix(String prefix) {
+        return !TAGGED.matcher(prefix).matches() || includes(prefix);
     }
 
     /** Returns the partition of the events, given a function that maps keys to partitions. */

@@ -43,6 +43,20 @@ public enum SqlDialect {
         void setSchema(Connection connection, String schema) throws SQLException {
             setSearchPath(connection, schema, /* isLocal= */ false);
         }
+
+        @Override
+        public String schemaOf(Connection connection, TableName table) throws SQLException {
+            String sql =
+                    "SELECT relnamespace::regnamespace::text FROM pg_catalog.pg_class"
+                            + " WHERE oid = CAST(CAST(? AS text) AS regclass)";
+            return SqlDatabase.query(connection, row -> row.getString(1), sql, table.sql()).get(0);
+        }
+
+        @Override
+        public boolean hidesRows(Connection connection, TableName table) throws SQLException {
+            String sql = "SELECT pg_catalog.row_security_active(CAST(? AS text))";
+            return SqlDatabase.query(connection, row -> row.getBoolean(1), sql, table.sql()).get(0);
+        }
     },
     /** MySQL and MariaDB. The binary collation compares names exactly, including case. */
     MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
@@ -131,6 +145,18 @@ public enum SqlDialect {
     /** Returns the setting that resolves unqualified table names. */
     String schema(Connection connection) throws SQLException {
         return connection.getSchema();
+    }
+
+    /** Returns the schema in which a connection finds a table, and fails if there is none. */
+    public String schemaOf(Connection connection, TableName table) throws SQLException {
+        execute(connection, "SELECT 1 FROM %s WHERE 1 = 0".formatted(table.sql()));
+        String qualifier = table.schema();
+        return (qualifier == null ? schema(connection) : qualifier).toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns true if row-level security decides which rows of a table the connection sees. */
+    public boolean hidesRows(Connection connection, TableName table) throws SQLException {
+        return false;
     }
 
     /** Restores a result of {@link #schema} for the session. */

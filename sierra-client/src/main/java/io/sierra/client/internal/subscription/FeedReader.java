@@ -29,11 +29,23 @@ final class FeedReader {
     private final StalledSubscriptionDetector stalls;
     private final String name;
     private final StreamPrefixes prefixes;
+    private final Runnable onCaughtUp;
     private boolean isFirstPage = true;
     private long batchNanos = System.nanoTime() - MAX_BATCH_NANOS;
 
-    /** Creates a reader that operators see in {@code ESUBS} as {@code name}. */
-    FeedReader(SubscriptionConnection link, CheckpointDivergenceCheck history, String name) {
+    /** When the reader last reported that it had caught up. */
+    private long caughtUpNanos;
+
+    /** True if no event has arrived since that report. */
+    private boolean isIdle;
+
+    /** Creates a reader that operators see in {@code ESUBS} as {@code name}, unless it is empty. */
+    FeedReader(
+            SubscriptionConnection link,
+            CheckpointDivergenceCheck history,
+            String name,
+            Runnable onCaughtUp) {
+        this.onCaughtUp = onCaughtUp;
         this.link = link;
         this.cursor = link.cursor();
         this.history = history;
@@ -94,7 +106,9 @@ final class FeedReader {
         }
         List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token.encode()));
         words.addAll(link.filter(prefixes));
-        words.addAll(List.of("NAME", name));
+        if (!name.isEmpty()) {
+            words.addAll(List.of("NAME", name));
+        }
         if (!isFirstPage) {
             words.addAll(List.of("BLOCK", SubscriptionConnection.HEARTBEAT_MILLIS));
         }
@@ -106,11 +120,13 @@ final class FeedReader {
         List<StoredEvent> events = List.of();
         String text = "";
         boolean hasExpired = false;
+        boolean isCaughtUp = false;
         for (long fields = in.number(); fields > 0; fields--) {
             switch (in.text()) {
                 case "events" -> events = StoredEvent.readAll(in);
                 case "token" -> text = in.text();
                 case "expired" -> hasExpired = in.read().equals(new RespValue.Bool(true));
+                case "caught_up" -> isCaughtUp = in.read().equals(new RespValue.Bool(true));
                 default -> in.skip();
             }
         }
@@ -124,8 +140,12 @@ final class FeedReader {
             batchNanos = System.nanoTime();
             cursor.batch++;
         }
-        events.forEach(cursor::deliver);
+        cursor.mayOmitExpired = hasExpired;
+        for (StoredEvent event : events) {
+            cursor.deliver(event);
+        }
         if (!events.isEmpty()) {
+            isIdle = false;
             stalls.onEvent();
         }
         for (int partition = 0; partition < token.partitionCount(); partition++) {
@@ -133,6 +153,18 @@ final class FeedReader {
                     cursor.logOf(partition),
                     AnchoredCheckpoint.START.advance(
                             token.next()[partition], token.hashes()[partition]));
+        }
+        if (isCaughtUp) {
+            reportCaughtUp();
+        }
+    }
+
+    private void reportCaughtUp() {
+        long now = System.nanoTime();
+        if (!isIdle || now - caughtUpNanos >= SubscriptionConnection.CAUGHT_UP_NANOS) {
+            isIdle = true;
+            caughtUpNanos = now;
+            onCaughtUp.run();
         }
     }
 }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PushedEventReader {
     private static final int WINDOW = 10_000;
-    private static final long CAUGHT_UP_NANOS = 1_000_000_000;
 
     private final SubscriptionConnection link;
     private final SubscriptionCursor cursor;
@@ -50,7 +49,7 @@ final class PushedEventReader {
     private @Nullable String id;
     private long acknowledged = -1;
     private long readCount;
-    private long caughtUpNanos = System.nanoTime() - CAUGHT_UP_NANOS;
+    private long caughtUpNanos = System.nanoTime() - SubscriptionConnection.CAUGHT_UP_NANOS;
     private boolean isCaughtUp;
 
     private interface ReplyHandler {
@@ -163,7 +162,8 @@ final class PushedEventReader {
         }
         long now = System.nanoTime();
         isCaughtUp |= justCaughtUp;
-        if (justCaughtUp || (isCaughtUp && now - caughtUpNanos >= CAUGHT_UP_NANOS)) {
+        if (justCaughtUp
+                || (isCaughtUp && now - caughtUpNanos >= SubscriptionConnection.CAUGHT_UP_NANOS)) {
             caughtUpNanos = now;
             isCaughtUpAfterNextRound = true;
         }

@@ -24,6 +24,9 @@ record SubscriptionConnection(
     /** The longest time that a healthy node stays silent. */
     static final int HEARTBEAT_MILLIS = 500;
 
+    /** How often an idle subscription reports that it is still caught up. */
+    static final long CAUGHT_UP_NANOS = 1_000_000_000;
+
     void send(List<Object> words) throws IOException {
         server.write(words);
         server.flush();

@@ -8,6 +8,7 @@ import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,6 +29,11 @@ final class SubscriptionCursor {
 
     /** See {@link SubscriptionRunner#batch}. */
     long batch;
+
+    /** See {@link SubscriptionRunner#mayOmitExpired}. */
+    boolean mayOmitExpired = true;
+
+    GapCheck gaps = GapCheck.NONE;
 
     private final Consumer<StoredEvent> handler;
 
@@ -87,7 +93,12 @@ final class SubscriptionCursor {
         return passed;
     }
 
-    void deliver(StoredEvent event) {
+    void deliver(StoredEvent event) throws IOException {
+        if (scope.stream() == null) {
+            checkGap(event.partition(), at(event.partition()).position(), event.sequence());
+        } else {
+            checkGap(event.partition(), stream.position(), event.version());
+        }
         handler.accept(event);
         if (scope.stream() != null) {
             stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());
@@ -96,13 +107,20 @@ final class SubscriptionCursor {
     }
 
     /** Passes filtered events or adopts a later anchor. Never moves back. */
-    void skipTo(ScanTarget log, AnchoredCheckpoint checkpoint) {
+    void skipTo(ScanTarget log, AnchoredCheckpoint checkpoint) throws IOException {
+        checkGap(log.partition(), at(log).position(), checkpoint.position());
         AnchoredCheckpoint later = at(log).max(checkpoint);
         if (log.isStream()) {
             stream = later;
             waits.onMoved();
         } else if (!later.equals(at(log))) {
             advance(log.partition(), later);
+        }
+    }
+
+    private void checkGap(int partition, long start, long end) throws IOException {
+        if (start < end && mayOmitExpired) {
+            gaps.beforeSkip(logOf(partition), start, end, batch);
         }
     }
 

@@ -102,10 +102,16 @@ public final class SubscriptionRunner extends SubscriptionTask {
     /**
      * Reads all partitions in time order. Call this before starting.
      *
-     * @param consumer the name that operators see
+     * @param consumer the name that operators see; empty for none
      */
     public SubscriptionRunner inTimeOrder(String consumer) {
         feedName = consumer;
+        return this;
+    }
+
+    /** Lets a check stop the subscription at a gap. Call this before starting. */
+    public SubscriptionRunner checking(GapCheck gaps) {
+        cursor.gaps = gaps;
         return this;
     }
 
@@ -132,6 +138,14 @@ public final class SubscriptionRunner extends SubscriptionTask {
      */
     public long batch() {
         return cursor.batch;
+    }
+
+    /**
+     * Returns false if the server has confirmed that the current page omits no expired event. Only
+     * for the handler and the listener.
+     */
+    public boolean mayOmitExpired() {
+        return cursor.mayOmitExpired;
     }
 
     public boolean hasEnded() {
@@ -255,7 +269,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
         if (feedName == null) {
             readPushes(link, socket);
         } else {
-            readFeed(new FeedReader(link, history, feedName), socket);
+            readFeed(new FeedReader(link, history, feedName, this::reportCaughtUp), socket);
         }
     }
 
@@ -312,7 +326,9 @@ public final class SubscriptionRunner extends SubscriptionTask {
                                 unavailable.put(log.partition(), history.send(log, log.last()));
                             }
                         });
-        verified.forEach(cursor::skipTo);
+        for (Map.Entry<ScanTarget, AnchoredCheckpoint> log : verified.entrySet()) {
+            cursor.skipTo(log.getKey(), log.getValue());
+        }
         if (needsAll && verified.size() < passed.size()) {
             throw new IOException("a subscribed partition is unavailable");
         }

@@ -159,7 +159,8 @@ class ProcessorWorkerTest {
                     worker.open(Set.of(PARTITION), lines.selections(), new QueueMemoryLimiter());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
             queue.skipTo(AnchoredCheckpoint.at(10));
-            worker.onTick(queues, worker.poll(), new ExpiredEventPolicy("", /* failure= */ null));
+            worker.onTick(
+                    queues, worker.poll(), new ExpiredEventPolicy("", /* allowsExpired= */ true));
 
             taskIsStoring.get(1, TimeUnit.MINUTES);
             queue.skipTo(AnchoredCheckpoint.at(20));
