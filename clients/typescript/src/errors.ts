@@ -52,7 +52,7 @@ export class ProjectionError extends SierraError {
   }
 }
 
-/** Events that a consumer may need have expired or were lost, or were erased before a read model applied them. */
+/** Events that a consumer may need have expired or were lost, or a read model's were erased. */
 export class ExpiredError extends SierraError {}
 
 /** A new filter adds events that the read model has already passed. The old filter stays stored. */

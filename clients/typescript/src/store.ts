@@ -191,13 +191,12 @@ export class Store<E extends NewEvent = NewEvent> {
    */
   execute<T>(
     decision: Decision<E, T>,
-    options: ExecuteOptions & { key: string; fingerprint: string | Uint8Array },
+    options: ExecuteOptions & { key: string },
   ): Promise<Outcome<StoredResult<T>>>;
   /** Runs a decision with an optional key. */
   execute<T>(
     decision: Decision<E, T>,
-    options: ExecuteOptions &
-      ({ key?: undefined } | { fingerprint: string | Uint8Array | undefined }),
+    options: ExecuteOptions,
   ): Promise<Outcome<T | StoredResult<T>>>;
   async execute(
     decision: Decision<E, unknown>,

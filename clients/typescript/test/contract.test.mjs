@@ -166,11 +166,68 @@ function contract(open, pass) {
     await assert.rejects(execute(), { code: "ERASED" });
   });
 
+  check("a key needs a fingerprint, and a stored null matches any", async (store, stream) => {
+    const key = `request-${stream}`;
+    for (const fingerprint of [undefined, null, { path: "/" }]) {
+      await assert.rejects(store.execute(assert.fail, { key, fingerprint }), /needs a fingerprint/);
+    }
+    const data = { fingerprint: null, result: "stored", versions: {} };
+    await store.append(key, [{ name: "RequestCompleted", data }]);
+    assert.equal((await store.execute(assert.fail, { key, fingerprint: "any" })).result, "stored");
+  });
+
+  check("a version above 1 is merged into the metadata", async (store, stream) => {
+    const cases = [
+      [undefined, undefined, ""],
+      [1, { by: 1 }, '{"by":1}'],
+      [2, undefined, '{"event_version":"2"}'],
+      [2, { big: 2n ** 60n }, '{"big":1152921504606846976,"event_version":"2"}'],
+      [3, { event_version: "2", by: 1 }, '{"event_version":"3","by":1}'],
+      [2, Buffer.from(" { } "), '{"event_version":"2"}'],
+    ];
+    await store.append(
+      stream,
+      cases.map(([eventVersion, metadata]) => ({
+        ...ADDED,
+        eventVersion,
+        metadata,
+        id: randomUUID(),
+      })),
+    );
+    assert.deepEqual(
+      (await store.read(stream)).map((event) => [event.eventVersion, String(event.metadata)]),
+      cases.map(([eventVersion = 1, , json]) => [eventVersion, json]),
+    );
+    for (const metadata of [null, [1], "{}", Buffer.of(0xff)]) {
+      await assert.rejects(
+        store.append(stream, [{ ...ADDED, eventVersion: 2, metadata }]),
+        /JSON object/,
+      );
+    }
+    for (const eventVersion of [0, 1.5, "2"]) {
+      await assert.rejects(store.append(stream, [{ ...ADDED, eventVersion }]), /positive integer/);
+    }
+  });
+
+  check("a stated version is a decimal string or an integer", async (store, stream) => {
+    const metadata = [{ event_version: 4 }, [], Buffer.of(0xff), { event_version: "new" }];
+    await store.append(
+      stream,
+      metadata.map((metadata) => ({ ...ADDED, metadata })),
+    );
+    const events = await store.read(stream);
+    assert.throws(() => events.pop().eventVersion, /event_version must be a whole number/);
+    assert.deepEqual(
+      events.map((event) => event.eventVersion),
+      [4, 1, 1],
+    );
+  });
+
   check("erase includes the snapshots, with or without a tag", async (store, tagged) => {
     for (const stream of [tagged, randomUUID()]) {
       let calls = 0;
       const sum = (total, event) => (calls++, total + (event.data ?? 0));
-      const fold = () => store.fold(stream, 0, sum, { snapshots: { every: 2 } });
+      const fold = () => store.fold(stream, 0, sum, { snapshots: { name: "total", every: 2 } });
       assert.equal(await store.erase(stream), 0);
       await store.append(stream, Array(2).fill({ ...ADDED, data: 5, metadata: 5 }));
       assert.deepEqual([await fold(), await fold(), calls], [10, 10, 2]);
@@ -186,7 +243,7 @@ function contract(open, pass) {
     await store.append(stream, [ADDED]);
     let erasure;
     const evolve = () => ((erasure = store.erase(stream)), 1);
-    await store.fold(stream, 0, evolve, { snapshots: { every: 1 } });
+    await store.fold(stream, 0, evolve, { snapshots: { name: "total", every: 1 } });
     await erasure;
     assert(!(await namesOf(store, `${stream}~`)).includes("Snapshot"));
   });
@@ -258,7 +315,7 @@ function contract(open, pass) {
 
 describe("the contract, in memory", () =>
   contract(
-    () => new MemoryStore(),
+    () => new MemoryStore({ frozen: true }),
     (store, ms) => store.advance(ms),
   ));
 
@@ -270,8 +327,29 @@ describe("the contract, with a server", { skip: !urls && "STORE_URL is not set" 
 );
 
 describe("MemoryStore", () => {
-  test("only advance moves the clock, and deadlines fire in order at their due time", async () => {
+  test("the clock is the real time plus all advances, and never goes back", async (t) => {
+    let now = Date.now();
+    t.mock.method(Date, "now", () => now);
     const store = new MemoryStore();
+    const start = (now += 100);
+    await store.decide((tx) => {
+      tx.append("early{a}", ADDED);
+      tx.setDeadline("early{a}", new Date(now + DAY_MS), EXPIRED);
+      tx.setDeadline("late{a}", DAY_MS + 50, EXPIRED);
+    });
+    now += 10;
+    store.advance(DAY_MS);
+    const timesOf = async (stream) => (await store.read(stream)).map(({ time }) => time - start);
+    assert.deepEqual([await timesOf("early{a}"), await timesOf("late{a}")], [[0, DAY_MS], []]);
+    now += 90;
+    assert.deepEqual(await timesOf("late{a}"), [DAY_MS + 50]);
+    now -= 1000;
+    await store.append("end", [ADDED]);
+    assert.deepEqual(await timesOf("end"), [DAY_MS + 100]);
+  });
+
+  test("only advance moves a frozen clock, and deadlines fire in order at their due time", async () => {
+    const store = new MemoryStore({ frozen: true });
     await store.decide((tx) => {
       tx.append("start{a}", ADDED);
       tx.setDeadline("late{a}", 2 * DAY_MS, EXPIRED);

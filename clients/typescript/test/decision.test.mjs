@@ -125,7 +125,10 @@ test("a decision that does not await a read fails, and stores no receipt", async
     async (tx) => [tx.read("a").length > 0, await tx.read("b")],
     async (tx) => Boolean(exists(tx).catch(() => {})),
   ]) {
-    await assert.rejects(store.execute(decision, { key: "request" }), /not awaited its read of a/);
+    await assert.rejects(
+      store.execute(decision, { key: "request", fingerprint: "" }),
+      /not awaited its read of a/,
+    );
   }
   assert.deepEqual(node.received("EAPPEND"), []);
 

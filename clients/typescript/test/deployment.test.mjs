@@ -1,4 +1,4 @@
-// The checkpoint table, filter versions and resets. Needs a server at STORE_URL.
+// Filter versions and resets. Needs a server at STORE_URL.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { createClient } from "redis";
@@ -8,76 +8,14 @@ import { gate } from "./fake-node.mjs";
 import { eventually, optionsOf, PATIENTLY, setUp, shorten, url } from "./read-model.mjs";
 
 const TABLE = "sierradb_read_models";
-const CREATE_TABLE = `CREATE TABLE ${TABLE} (name TEXT PRIMARY KEY, token TEXT NOT NULL)`;
 const FOREVER = { untilCaughtUp: false };
 
-const versioned = (stream, filterVersion) => ({ filter: { prefixes: [stream], filterVersion } });
+const versioned = (stream, filterVersion) => ({
+  filter: { prefixes: [stream], names: ["Booked"], filterVersion },
+});
 
 for (const driver of [sqlite, postgres]) {
   const clear = (db) => driver.run(db, "DELETE FROM bookings");
-
-  describe(`the checkpoint table in ${driver.name}`, optionsOf(driver), () => {
-    test("is never created again by a running instance", async (t) => {
-      const { store, db, outcome, book, project, assertAmounts } = await setUp(t, driver);
-      const failed = assert.rejects(project(FOREVER), /no longer exists.*migration tool/);
-      await store.waitFor("model", db, outcome, PATIENTLY);
-      await driver.run(db, `DROP TABLE ${TABLE}`);
-      await book(3);
-      await failed;
-      await assert.rejects(async () => driver.select(db, `SELECT * FROM ${TABLE}`));
-      await assertAmounts(1, 2);
-    });
-
-    test("is required with createTable: false, and the error's statement creates it", async (t) => {
-      const { db, project, assertAmounts } = await setUp(t, driver);
-      await assert.rejects(project({ createTable: "false" }), /createTable must be true or false/);
-      const error = await project({ createTable: false }).catch((error) => error);
-      await assertAmounts();
-      await driver.run(db, /CREATE TABLE .*/.exec(error.message)[0]);
-      await project({ createTable: false });
-      await assertAmounts(1, 2);
-    });
-
-    test("can lose a row, and each start from the first event is logged", async (t) => {
-      const { store, db, book, project, assertAmounts, logged } = await setUp(t, driver);
-      await project();
-      const running = project(FOREVER);
-      await store.waitFor("model", db, await book(3), PATIENTLY);
-      assert.equal(logged(/"model" starts from the first event/).length, 1);
-      await driver.run(db, `DELETE FROM bookings; DELETE FROM ${TABLE}`);
-      await store.waitFor("model", db, await book(4), PATIENTLY);
-      await assertAmounts(1, 2, 3, 4);
-      assert.equal(logged(/starts from the first event/).length, 2);
-      await Promise.all([store.close(), running]);
-    });
-
-    test("is separate in each schema, whatever the names", async (t) => {
-      const { store, db, open, stream, outcome, insert, project, assertAmounts } = await setUp(
-        t,
-        driver,
-      );
-      const schema = `Größe "客户" ' \\ ${open.schema}`;
-      const quoted = `"${schema.replaceAll('"', '""')}"`;
-      const name = "o'\\brien; 客户";
-      await driver.run(
-        db,
-        driver === sqlite ? `ATTACH ':memory:' AS ${quoted}` : `CREATE SCHEMA ${quoted}`,
-      );
-      const options = { handler: insert, ...versioned(stream), untilCaughtUp: true };
-      await store.project(name, db, options);
-      await assert.rejects(store.waitFor(name, db, outcome, { schema, timeoutMs: 50 }), /TIMEOUT/);
-      await assert.rejects(store.reset(name, db, clear, { schema }), /nothing was reset/);
-
-      await store.project(name, db, { ...options, schema });
-      await store.waitFor(name, db, outcome, { schema, ...PATIENTLY });
-      await assertAmounts(1, 1, 2, 2);
-      await store.reset(name, db, clear, { schema });
-      await store.project(name, db, options);
-      await assertAmounts();
-      for (const schema of ["", 1]) await assert.rejects(project({ schema }), /schema must be/);
-      if (driver === postgres) await db.query(`DROP SCHEMA ${quoted} CASCADE`);
-    });
-  });
 
   describe(`a reset in ${driver.name}`, optionsOf(driver), () => {
     test("makes running instances rebuild, and keeps the version", async (t) => {
@@ -116,12 +54,13 @@ for (const driver of [sqlite, postgres]) {
 
     test("repairs a changed filter and an incomplete page", async (t) => {
       const { store, db, stream, project, assertAmounts } = await setUp(t, driver);
-      const filter = { prefixes: [stream], names: ["Booked"] };
+      const filter = { prefixes: [stream], names: ["Booked", "Refunded"] };
       await project();
       await assert.rejects(project({ filter }), /another filter.*reset/);
       await store.reset("model", db, clear);
       await project({ filter });
-      await driver.run(db, `UPDATE ${TABLE} SET token = 'incomplete.1'`);
+      await project(versioned(stream, 1));
+      await driver.run(db, `UPDATE ${TABLE} SET token = 'incomplete.1' WHERE name = 'model'`);
       await assert.rejects(project(), SupersededError);
       await assert.rejects(project(versioned(stream, 1)), /incomplete.*reset/);
       await store.reset("model", db, clear);
@@ -156,7 +95,7 @@ for (const driver of [sqlite, postgres]) {
       const { db, stream, book, project, assertAmounts, storedToken } = await setUp(t, driver);
       await project();
       await book(3);
-      const filter = { prefixes: [stream], names: ["Booked"], filterVersion: 7 };
+      const filter = { prefixes: [stream], names: ["Booked", "Refunded"], filterVersion: 7 };
       const oldToken = await storedToken();
       await assert.rejects(project({ filter, handler: assert.fail }), /version 2 of/);
       const newToken = await storedToken();
@@ -164,7 +103,17 @@ for (const driver of [sqlite, postgres]) {
 
       const redis = await createClient({ url, RESP: 3 }).connect();
       t.after(() => redis.close());
-      const words = ["STREAMPREFIX", stream, "NAMES", "1", "Booked", "FILTERVERSION", "7"];
+      const words = [
+        "STREAMPREFIX",
+        stream,
+        "NAMES",
+        "3",
+        "$erased",
+        "Booked",
+        "Refunded",
+        "FILTERVERSION",
+        "7",
+      ];
       const pageAfter = (token) => redis.sendCommand(["EFEED", "AFTER", token, ...words]);
       assert.deepEqual((await pageAfter(newToken)).events, (await pageAfter(oldToken)).events);
       await project({ filter }, db);
@@ -262,18 +211,5 @@ describe("the search path", optionsOf(postgres), () => {
     await store.waitFor("model", db, await book(3), PATIENTLY);
     await assertAmounts(1, 2, 3);
     await Promise.all([store.close(), running]);
-  });
-
-  test("can lead to the table of a later schema, with a warning", async (t) => {
-    const { db, open, project, storedToken, logged } = await setUp(t, postgres);
-    const first = await postgres.create(t);
-    await db.query(CREATE_TABLE);
-    const pool = open(`-c search_path=${first.schema},${open.schema}`);
-    await project({ schema: open.schema }, pool);
-    assert.deepEqual(logged(/share a checkpoint/), []);
-    await project({}, pool);
-    assert.match(logged(/share a checkpoint/)[0], new RegExp(`${open.schema}.*${first.schema}`));
-    assert(await storedToken());
-    await assert.rejects(first().query(`SELECT * FROM ${TABLE}`), /does not exist/);
   });
 });

@@ -47,12 +47,23 @@ test("a retention policy matters only if it can cover a selected stream", async 
     [["order-"], expired("request:"), false],
     [["order-"], expired("", ["ord*"]), false],
     [[], expired("$deadline-"), false],
-    [[], expired("request:"), true],
+    [[], expired("request:"), false],
+    [["request:"], expired(""), false],
+    [[], expired("req"), true],
     [["order-"], expired("", ["order-"]), true],
     [["order-"], expired("order-1"), true],
   ]) {
     const loss = await detectorOf(prefixes, [tombstone])(1, 9);
     assert.equal(loss !== undefined, matters, JSON.stringify([prefixes, tombstone]));
+  }
+});
+
+test("the trim of snapshots, system streams and receipts never matters", async () => {
+  for (const stream of ["order-1", "order-1~", "$own", "request:{ada}:1"]) {
+    const versions = { first_version: 0, last_version: 1 };
+    const tombstone = { ...expired(), name: "StreamTrimmed", stream, ...versions };
+    const loss = await detectorOf([], [tombstone])(1, 9);
+    assert.equal(loss !== undefined, stream === "order-1", stream);
   }
 });
 

@@ -45,13 +45,13 @@ describe("a failover", optionsOf(postgres), () => {
     assert.equal(error.cause.code, "08P01");
   });
 
-  test("to a database without the table fails instead of creating the table", async (t) => {
+  test("to a database without the checkpoint fails instead of creating it", async (t) => {
     const { store, db, open, outcome, project } = await setUp(t, postgres);
     const running = project(
       { untilCaughtUp: false },
       open("", { application_name: `${open.schema}-lost` }),
     );
-    const failed = assert.rejects(running, /migration tool/);
+    const failed = assert.rejects(running, /has no checkpoint.*applied twice/);
     await store.waitFor("model", db, outcome, PATIENTLY);
     await db.query(`DROP TABLE sierradb_read_models;
       SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '${open.schema}-lost'`);

@@ -1,16 +1,16 @@
 // Most tests need a server at STORE_URL.
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
-import { RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
+import { MemoryStore, RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
 import { Connection } from "../dist/connection.js";
 import { field } from "../dist/protocol.js";
 import { row, setUp } from "./fake-node.mjs";
 
 const urls = process.env.STORE_URL?.split(",");
-const snapshots = { every: 3 };
+const snapshots = { name: "list", every: 3 };
 const count = (total) => total + 1;
 
 let calls = 0;
@@ -41,8 +41,17 @@ test("fold rejects bad arguments and an evolve that returns no state", async (t)
     [count, { allowTrimmed: "no" }, /allowTrimmed must be true or false/],
     [count, { snapshots: true }, /snapshots must be an object/],
     [count, { snapshots: null }, /snapshots must be an object/],
-    [count, { snapshots: { every: 0 } }, /snapshots.every must be a positive integer/],
-    [count, { snapshots: { version: "2" } }, /snapshots.version must be a whole number/],
+    [count, { snapshots: { every: 3 } }, /snapshots need a name/],
+    [
+      count,
+      { snapshots: { name: "count", every: 0 } },
+      /snapshots.every must be a positive integer/,
+    ],
+    [
+      count,
+      { snapshots: { name: "count", version: "2" } },
+      /snapshots.version must be a whole number/,
+    ],
   ]) {
     await assert.rejects(store.fold("a", 0, evolve, options), message);
     await assert.rejects(
@@ -55,6 +64,65 @@ test("fold rejects bad arguments and an evolve that returns no state", async (t)
     store.decide((tx) => void tx.fold("a", 0, count)),
     /has not awaited/,
   );
+});
+
+test("each fold starts from a new state", async () => {
+  const store = new MemoryStore();
+  for (const stream of ["ada", "bob"])
+    await store.append(stream, [{ name: "Added", data: stream }]);
+  for (const stream of ["ada", "bob"]) {
+    assert.deepEqual(await store.fold(stream, () => [], collect), [`0 Added ${stream}`]);
+  }
+  for (const [initial, message] of [
+    [[], /needs a function that returns a new initial state/],
+    [Object.freeze({ items: [] }), /needs a function that returns a new initial state/],
+    [async () => [], /must be synchronous/],
+  ]) {
+    await assert.rejects(store.fold("empty", initial, collect), message);
+    await assert.rejects(
+      store.decide((tx) => tx.fold("empty", initial, collect)),
+      message,
+    );
+  }
+});
+
+test("only a fold with snapshots converts its state, whatever the stream's length", async () => {
+  const store = new MemoryStore();
+  const state = Object.freeze({ items: Object.freeze([]) });
+  const fold = (options) =>
+    store.fold(
+      "a",
+      () => state,
+      () => state,
+      options,
+    );
+  for (let length = 0; length < 5; length++) {
+    const converted = await fold({ snapshots });
+    assert.deepEqual([converted, Object.isFrozen(converted.items)], [state, false]);
+    assert.equal(await fold(), state);
+    await store.append("a", [{ name: "Added" }]);
+  }
+});
+
+test("snapshots reject private fields", async () => {
+  class Wallet {
+    #cents = 0;
+    owner = "ada";
+
+    get cents() {
+      return this.#cents;
+    }
+  }
+  const store = new MemoryStore();
+  await store.append("a", [{ name: "Added" }]);
+  const evolve = () => ({ wallet: new Wallet() });
+  const message = /private fields of Wallet.*omit the option snapshots/;
+  await assert.rejects(
+    store.fold("empty", () => new Wallet(), evolve, { snapshots }),
+    message,
+  );
+  await assert.rejects(store.fold("a", null, evolve, { snapshots }), message);
+  assert.equal((await store.fold("a", null, evolve)).wallet.cents, 0);
 });
 
 test("a stream that has lost an event is incomplete", async (t) => {
@@ -72,7 +140,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       stream,
       Array.from({ length }, (_, data) => ({ name: "Added", data })),
     );
-  const fold = (options) => store.fold(stream, [], collect, { snapshots, ...options });
+  const fold = (options) => store.fold(stream, () => [], collect, { snapshots, ...options });
   const replay = async () => (await store.read(stream)).reduce(collect, []);
   const keyOption = async () => [
     "PARTITION_KEY",
@@ -136,10 +204,14 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     (await fold()).push("a change by the caller");
     assert.equal(await applied(), 0);
     const [{ metadata }] = await stored();
-    const { fold: kind, ...others } = JSON.parse(metadata);
     const { id } = (await store.read(stream))[2];
-    assert.match(kind, /^typescript-\w{16}$/);
-    assert.deepEqual(others, { fold_version: 1, last_version: 2, last_event_id: id });
+    assert.deepEqual(JSON.parse(metadata), {
+      fold: "typescript/list",
+      fold_version: 1,
+      fold_initial: createHash("sha256").update("[]").digest("hex"),
+      last_version: 2,
+      last_event_id: id,
+    });
     await fill(2);
     assert.equal(await applied(), 2);
     await fill(1);
@@ -148,25 +220,24 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     assert.equal(warnings.callCount(), 0);
   });
 
-  test("folds with another function, initial state, version or parser share no snapshot", async (t) => {
+  test("folds with another name, initial state or version share no snapshot", async () => {
     await fill(3);
-    const sum = (total, { data }) => total + data;
-    const asText = await Store.connect(urls, { parse: (json) => json });
-    t.after(() => asText.close());
+    const add = (step, initial) =>
+      store.fold(stream, initial, (total) => total + step, {
+        snapshots: { name: `add-${step}`, every: 3 },
+      });
     for (let round = 0; round < 2; round++) {
-      assert.equal(await store.fold(stream, 0, count, { snapshots }), 3);
-      assert.equal(await store.fold(stream, 1, count, { snapshots }), 4);
-      assert.equal(await store.fold(stream, 1, sum, { snapshots }), 4);
-      assert.equal(await store.fold(stream, "1", sum, { snapshots }), "1012");
-      assert.equal(await asText.fold(stream, 1, sum, { snapshots }), "1012");
+      assert.deepEqual([await add(1, 0), await add(2, 0)], [3, 6]);
+      assert.deepEqual([await add(1, 1), await add(1, "1")], [4, "1111"]);
+      for (const initial of [Infinity, -Infinity, undefined]) {
+        const first = (state) => (typeof state === "string" ? state : String(state));
+        assert.equal(await store.fold(stream, initial, first, { snapshots }), String(initial));
+      }
     }
+    assert.equal((await stored()).length, 7);
     assert.equal(await applied(), 3);
-    assert.equal(await applied({ snapshots: { every: 3, version: 2 } }), 3);
+    assert.equal(await applied({ snapshots: { ...snapshots, version: 2 } }), 3);
     assert.equal(await applied(), 0);
-
-    const add = (step, total) => total + step;
-    assert.equal(await store.fold(stream, 0, add.bind(null, 1), { snapshots }), 3);
-    assert.equal(await store.fold(stream, 0, add.bind(null, 2), { snapshots }), 6);
   });
 
   test("the lookup skips unusable snapshots, and ends after 16", async () => {
@@ -180,7 +251,8 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await addSnapshot("[]", "null");
     for (const last_version of [3, -1, 1.5, "2"])
       await addSnapshot("[]", changed({ last_version }));
-    for (let i = 0; i < 7; i++) await addSnapshot("[]", "no JSON");
+    await addSnapshot("[]", changed({ fold: "typescript-0123456789abcdef" }));
+    for (let i = 0; i < 6; i++) await addSnapshot("[]", "no JSON");
     assert.equal(await applied(), 0);
     await addSnapshot("[]", "");
     assert.equal(await applied(), 3);
@@ -293,7 +365,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await fill(2);
     await fold();
     const { partition, sequence } = (await store.read(stream)).at(-1);
-    const outcome = await store.execute((tx) => tx.fold(stream, [], collect, { snapshots }));
+    const outcome = await store.execute((tx) => tx.fold(stream, () => [], collect, { snapshots }));
     assert.deepEqual(outcome.readPositions, { [partition]: sequence });
   });
 
@@ -400,10 +472,11 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     assert.deepEqual(await storedNames(), ["$erased", "$erased"]);
   });
 
-  test("a worker skips only the snapshots of fold", async () => {
+  test("a worker skips the snapshots of all clients", async () => {
     await fill(3);
     await fold();
     await addSnapshot("1", '{"stream_version":2}');
+    await store.append(stream, [{ name: "Snapshot" }]);
     const stop = new AbortController();
     const seen = [];
     function handler(event) {
@@ -411,7 +484,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       if (event.name === "Snapshot") stop.abort();
     }
     await store.work(stream, handler, { prefixes: [stream], signal: stop.signal });
-    assert.deepEqual(seen, ["Added 0", "Added 1", "Added 2", "Snapshot 1"]);
+    assert.deepEqual(seen, ["Added 0", "Added 1", "Added 2", "Snapshot 3"]);
   });
 
   test("a fold equals a replay through appends, erasures, trims, deletions and versions", async () => {
@@ -429,14 +502,17 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
         else version = 1 + random(3);
 
         const allowTrimmed = random(2) === 0;
-        const options = { snapshots: { every: 1 + random(4), version }, allowTrimmed };
+        const options = {
+          snapshots: { name: "list", every: 1 + random(4), version },
+          allowTrimmed,
+        };
         const expected = await store
           .decide(async (tx) => (await tx.read(stream, { allowTrimmed })).reduce(collect, []))
           .catch((error) => error.name);
         calls = 0;
         const folding = random(2)
           ? fold(options)
-          : store.decide((tx) => tx.fold(stream, [], collect, options));
+          : store.decide((tx) => tx.fold(stream, () => [], collect, options));
         const actual = await folding.catch((error) => error.name);
         assert.deepEqual(actual, expected, `seed ${seed}, step ${step}`);
         if (Array.isArray(actual) && calls < actual.length) shortened++;

@@ -1,17 +1,10 @@
 // Needs a server at STORE_URL.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { createClient } from "redis";
 import { ProjectionError, ReadModelTimeoutError, Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
 import { FakeNode } from "./fake-node.mjs";
-import { optionsOf, PATIENTLY, setUp, url } from "./read-model.mjs";
-
-async function trim(stream) {
-  const redis = await createClient({ url }).connect();
-  await redis.sendCommand(["ETRIM", stream, "KEEP", "0"]);
-  await redis.close();
-}
+import { optionsOf, PATIENTLY, setUp, trim } from "./read-model.mjs";
 
 for (const driver of [sqlite, postgres]) {
   describe(`a read model in ${driver.name}`, optionsOf(driver), () => {
@@ -61,17 +54,21 @@ for (const driver of [sqlite, postgres]) {
 describe("a projection", optionsOf(sqlite), () => {
   test("passes only the application's events, and deletions to the second handler", async (t) => {
     const { store, stream, book, project } = await setUp(t, sqlite);
+    const filter = { prefixes: [stream], names: ["Booked", "RequestCompleted"] };
     await book(0, `${stream}~`);
     await store.erase(stream);
     await book(0, `${stream}~`);
     const own = { name: "RequestCompleted", data: { result: 1 } };
-    await store.execute((tx) => tx.append(stream, own), { key: `${stream}-request` });
+    await store.execute((tx) => tx.append(stream, own), {
+      key: `${stream}-request`,
+      fingerprint: "",
+    });
     const seen = [];
     const handler = (_, event) => seen.push(event.data);
     const onDeletion = (_, { name, data }) => seen.push(`${name} ${data.stream}`);
-    await project({ handler, onDeletion });
+    await project({ handler, onDeletion, filter });
     await trim(stream);
-    await project({ handler, onDeletion });
+    await project({ handler, onDeletion, filter });
     assert.deepEqual(seen, [`StreamErased ${stream}`, own.data, `StreamTrimmed ${stream}`]);
   });
 
@@ -103,8 +100,8 @@ describe("a projection", optionsOf(sqlite), () => {
   test("says how to rebuild after a changed filter or a restore", async (t) => {
     const { store, db, stream, book, project, assertAmounts } = await setUp(t, sqlite);
     await project();
-    const filter = { prefixes: [stream], names: ["Booked"] };
-    await assert.rejects(project({ filter }), /reset.*new name/);
+    const filter = { prefixes: [stream], names: ["Booked", "Refunded"] };
+    await assert.rejects(project({ filter }), /filterVersion to 1.*reset.*new name/);
     const outcome = await book(3);
     await project({ filter: { ...filter, filterVersion: 1 } });
     await store.waitFor("model", db, outcome, PATIENTLY);
@@ -112,14 +109,18 @@ describe("a projection", optionsOf(sqlite), () => {
 
     const node = await FakeNode.start(t, { EFEED: () => new Error("DIVERGED no such events") });
     const restored = await Store.connect(node.url);
-    await assert.rejects(
-      restored.project("model", db, { handler: String, filter: { filterVersion: 1 } }),
-      {
-        name: "DivergedError",
-        message: /reset.*new name/,
-      },
-    );
-    assert.deepEqual(node.received("EFEED")[0].slice(-2), ["NAME", "model"]);
+    const options = {
+      handler: String,
+      filter: { ...filter, filterVersion: 1 },
+      tables: ["bookings"],
+    };
+    await assert.rejects(restored.project("model", db, options), {
+      name: "DivergedError",
+      message: /reset.*new name/,
+    });
+    db.exec("DELETE FROM bookings; DELETE FROM sierradb_read_models");
+    await assert.rejects(restored.project("model", db, options), { name: "DivergedError" });
+    assert.deepEqual(node.received("EFEED").at(-1).slice(-2), ["NAME", "model"]);
   });
 
   test("refuses unusable arguments", async (t) => {
@@ -136,12 +137,14 @@ describe("a projection", optionsOf(sqlite), () => {
 describe("SQLite", optionsOf(sqlite), () => {
   for (const connection of ["the same", "another"]) {
     test(`a projection waits for a transaction on ${connection} connection`, async (t) => {
-      const { db, open, warnings, project, assertAmounts } = await setUp(t, sqlite);
+      const { db, open, warnings, book, project, assertAmounts } = await setUp(t, sqlite);
+      await project();
+      await book(3);
       const other = connection === "another" ? open() : db;
       other.exec("BEGIN; INSERT INTO bookings VALUES (0)");
       warnings.mockImplementationOnce(() => other.exec("COMMIT"));
       await project();
-      await assertAmounts(0, 1, 2);
+      await assertAmounts(0, 1, 2, 3);
     });
   }
 
@@ -229,9 +232,11 @@ describe("PostgreSQL", optionsOf(postgres), () => {
     await project({ handler });
   });
 
-  test("a user without CREATE can use the existing table", async (t) => {
+  test("a user without CREATE is told the statement, and can use the existing table", async (t) => {
     const { db, open, project, assertAmounts } = await setUp(t, postgres);
-    await db.query(`CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL);
+    const error = await project({}, open("-c role=pg_read_all_data")).catch((error) => error);
+    assert(error instanceof ProjectionError);
+    await db.query(`${/CREATE TABLE .*/.exec(error.message)[0]};
       GRANT INSERT, UPDATE ON sierradb_read_models, bookings TO PUBLIC`);
     await project({}, open("-c role=pg_read_all_data"));
     await assertAmounts(1, 2);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { format } from "node:util";
+import { createClient } from "redis";
 import { Store } from "sierradb";
 import { limits } from "../dist/projection/limits.js";
 
@@ -24,7 +25,8 @@ export async function setUp(t, driver) {
   const insert = (db, { data }) => driver.run(db, `INSERT INTO bookings VALUES (${data})`);
   const book = (data, id = stream) =>
     store.execute((tx) => tx.append(id, { name: "Booked", data }));
-  const defaults = { handler: insert, filter: { prefixes: [stream] }, untilCaughtUp: true };
+  const filter = { prefixes: [stream], names: ["Booked"] };
+  const defaults = { handler: insert, filter, tables: ["bookings"], untilCaughtUp: true };
   const project = (options, handle = db) =>
     store.project("model", handle, { ...defaults, ...options });
   async function assertAmounts(...expected) {
@@ -34,8 +36,12 @@ export async function setUp(t, driver) {
       expected,
     );
   }
-  const storedToken = async () =>
-    (await driver.select(db, "SELECT token FROM sierradb_read_models"))[0]?.token;
+  const storedToken = async (name = "model") =>
+    (await driver.select(db, `SELECT token FROM sierradb_read_models WHERE name = '${name}'`))[0]
+      ?.token;
+  const storedDefinition = async () => JSON.parse(await storedToken("$definition:model"));
+  const reset = (options, clear = (db) => driver.run(db, "DELETE FROM bookings")) =>
+    store.reset("model", db, clear, options);
   const logged = (pattern) =>
     warnings.calls.map((call) => format(...call.arguments)).filter((line) => pattern.test(line));
   await book(1);
@@ -45,16 +51,27 @@ export async function setUp(t, driver) {
     db,
     open,
     stream,
+    filter,
     outcome,
     warnings,
     insert,
     book,
     project,
+    reset,
     assertAmounts,
     storedToken,
+    storedDefinition,
     logged,
   };
 }
+
+/** Sends a command for which the client has no method. */
+export async function send(...command) {
+  const redis = await createClient({ url, RESP: 3 }).connect();
+  return redis.sendCommand(command).finally(() => redis.close());
+}
+
+export const trim = (stream) => send("ETRIM", stream, "KEEP", "0");
 
 /** Replaces time limits of the client for one test. */
 export function shorten(t, shorter) {

@@ -62,21 +62,21 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   });
 
   test("an erased receipt blocks its key, and an expired receipt frees it", async () => {
-    assert.equal((await store.execute(() => {}, { key })).result, null);
-    assert.equal((await store.execute(() => 2, { key })).result, null);
+    assert.equal((await store.execute(() => {}, { key, fingerprint: "" })).result, null);
+    assert.equal((await store.execute(() => 2, { key, fingerprint: "" })).result, null);
     assert.equal(await store.erase(key), 1);
     await assert.rejects(
-      store.execute(() => 3, { key }),
+      store.execute(() => 3, { key, fingerprint: "" }),
       { code: "ERASED" },
     );
     await send("ETRIM", key, "KEEP", "0");
-    assert.equal((await store.execute(() => 4, { key })).result, 4);
+    assert.equal((await store.execute(() => 4, { key, fingerprint: "" })).result, 4);
   });
 
   test("a key needs its own stream with the decision's tag", async () => {
     const decision = (tx) => tx.append(stream, ADDED);
-    await assert.rejects(store.execute(decision, { key: randomUUID() }), /tag/);
-    await assert.rejects(store.execute(decision, { key: stream }), /own stream/);
+    await assert.rejects(store.execute(decision, { key: randomUUID(), fingerprint: "" }), /tag/);
+    await assert.rejects(store.execute(decision, { key: stream, fingerprint: "" }), /own stream/);
     assert.deepEqual(await store.read(stream), []);
   });
 
@@ -107,6 +107,22 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     for (const range of [{}, { after: 1196n }, { after: 1200n }, { last: 3 }]) {
       await assert.rejects(decideOn(range), TrimmedError);
     }
+  });
+
+  test("a query fails only if its range lacks events, unless that is allowed", async () => {
+    const read = (options) => store.read(stream, options).then(versionsOf);
+    await fill(3);
+    await send("ETRIM", stream, "KEEP", "2");
+    for (const range of [{}, { last: 3 }]) {
+      await assert.rejects(read(range), { name: "TrimmedError", message: /allowTrimmed: true/ });
+    }
+    for (const options of [{ last: 2 }, { after: 0n }, { allowTrimmed: true }]) {
+      assert.deepEqual(await read(options), [1, 2]);
+    }
+    assert.deepEqual(await read({ after: 7n }), []);
+    await send("ETRIM", stream, "ALL");
+    assert.deepEqual(await read(), []);
+    await assert.rejects(read({ after: 1n }), TrimmedError);
   });
 
   test("a deleted stream is empty, continues its versions, and outdates snapshots", async () => {

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { afterEach, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { context, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, createTraceState, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import {
   InMemorySpanExporter,
   NodeTracerProvider,
@@ -36,6 +36,13 @@ function inRequest(action) {
     return { traceparent: traceparentOf(span), correlation_id: span.spanContext().traceId };
   });
 }
+
+const attributesOf = (consumer) => ({
+  "messaging.system": "sierradb",
+  "messaging.operation.name": "process",
+  "messaging.operation.type": "process",
+  "messaging.consumer.group.name": consumer,
+});
 
 const metaOf = async (store, stream) => (await store.read(stream)).map((event) => event.meta);
 
@@ -73,12 +80,12 @@ test("a decision captures the trace once, for its events, deadline and receipt",
   await store.append("{a}", [ADDED]);
   const decision = (tx) =>
     inRequest(async () => {
-      await tx.fold("{a}", 0, (total) => total + 1, { snapshots: { every: 1 } });
+      await tx.fold("{a}", 0, (total) => total + 1, { snapshots: { name: "total", every: 1 } });
       tx.append("{a}", ADDED);
       tx.setDeadline("{a}", 0, ADDED);
     });
   const added = await inRequest(() =>
-    store.execute(decision, { key: "request{a}", metadata: { by: "客户" } }),
+    store.execute(decision, { key: "request{a}", fingerprint: "", metadata: { by: "客户" } }),
   );
   const expected = { by: "客户", ...added };
   assert.deepEqual(await metaOf(store, "{a}"), [undefined, expected, expected]);
@@ -140,7 +147,7 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
     const origins = [];
     for (const i of [0, 1])
       origins.push(await inRequest(() => store.append(`${stream}-${i}`, [ADDED])));
-    await store.fold(`${stream}-0`, 0, () => 1, { snapshots: { every: 1 } });
+    await store.fold(`${stream}-0`, 0, () => 1, { snapshots: { name: "total", every: 1 } });
     await inRequest(() =>
       work(2, async (event) => {
         await nextTurn();
@@ -187,25 +194,80 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
     const { store, stream, work } = await setUp(t);
     const traceparent = `00-${"0".repeat(32)}-${"0".repeat(16)}-01`;
     await store.append(stream, [{ ...ADDED, metadata: { traceparent } }]);
-    const errors = [new Delay(1, "later"), new Error("broken")];
+    const errors = [new Delay(1, "later"), new RangeError("broken")];
     await work(2, () => Promise.reject(errors.shift()));
     assert.deepEqual(
-      spans().map(({ status, events, links }) => [status.code, events.length, links.length]),
+      spans().map(({ status, events, links, attributes }) => [
+        status.code,
+        events.length,
+        links.length,
+        attributes["error.type"],
+      ]),
       [
-        [SpanStatusCode.UNSET, 0, 0],
-        [SpanStatusCode.ERROR, 1, 0],
+        [SpanStatusCode.UNSET, 0, 0, undefined],
+        [SpanStatusCode.ERROR, 1, 0, "RangeError"],
       ],
     );
   });
 
+  test("a worker's span has the messaging attributes, and its link the tracestate", async (t) => {
+    const spans = startSdk();
+    const { store, stream, work } = await setUp(t);
+    const traceState = createTraceState("vendor=abc");
+    const caller = { traceId: "a".repeat(32), spanId: "b".repeat(16), traceFlags: 1, traceState };
+    await context.with(trace.setSpanContext(context.active(), caller), async () => {
+      await store.append(stream, [ADDED]);
+      await store.append(`own-${stream}`, [{ ...ADDED, metadata: { traceparent: "own" } }]);
+    });
+    await work(1, () => {});
+    const [{ id, meta }] = await store.read(stream);
+    assert.equal(meta.tracestate, "vendor=abc");
+    assert.equal((await metaOf(store, `own-${stream}`))[0].tracestate, undefined);
+    const [{ links, attributes }] = spans();
+    assert.equal(links[0].context.traceState.get("vendor"), "abc");
+    assert.deepEqual(attributes, { ...attributesOf(stream), "messaging.message.id": id });
+  });
+
+  test(
+    "a page links to at most 128 spans, and its handlers keep their causes",
+    optionsOf(sqlite),
+    async (t) => {
+      const spans = startSdk();
+      const { store, stream } = await setUp(t);
+      const events = Array.from({ length: 200 }, (_, i) => {
+        const traceparent = `00-${"a".repeat(32)}-${String(i + 1).padStart(16, "0")}-01`;
+        return { ...ADDED, metadata: { traceparent } };
+      });
+      await store.append(stream, events);
+      const db = sqlite.create(t)();
+      db.exec("CREATE TABLE unused (id)");
+      const effects = new MemoryStore({ tracing: true });
+      await store.project("model", db, {
+        handler: () => void effects.append("effects", [ADDED]),
+        filter: { prefixes: [stream], names: ["Added"] },
+        tables: ["unused"],
+        untilCaughtUp: true,
+      });
+      assert.deepEqual(
+        spans().map(({ links, droppedLinksCount }) => [links.length, droppedLinksCount]),
+        [[128, 0]],
+      );
+      assert.deepEqual(
+        (await metaOf(effects, "effects")).map((meta) => meta.causation_id),
+        (await store.read(stream)).map((event) => event.id),
+      );
+    },
+  );
+
   for (const driver of [sqlite, postgres]) {
     test(
-      `each handler of a read model in ${driver.name} has a span`,
+      `each page of a read model in ${driver.name} has one span`,
       optionsOf(driver),
       async (t) => {
         const spans = startSdk();
         const { store, stream } = await setUp(t);
         const db = (await driver.create(t))();
+        await driver.run(db, "CREATE TABLE unused (id INTEGER)");
         const active = [];
         const note = () => active.push(trace.getActiveSpan());
         // Like the query of a query builder, which runs each time that it is awaited.
@@ -214,11 +276,12 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
           store.project("model", db, {
             handler,
             onDeletion: handler,
-            filter: { prefixes: [stream] },
+            filter: { prefixes: [stream], names: ["Added"] },
+            tables: ["unused"],
             untilCaughtUp: true,
           });
 
-        const { correlation_id } = await inRequest(() => store.append(stream, [ADDED]));
+        const { correlation_id } = await inRequest(() => store.append(stream, [ADDED, ADDED]));
         await assert.rejects(
           project(() => assert.fail("broken")),
           ProjectionError,
@@ -228,13 +291,15 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
         await project(handler);
         const [failed, ...others] = spans();
         assert.equal(failed.status.code, SpanStatusCode.ERROR);
-        assert.deepEqual(active.map(traceparentOf), others.map(traceparentOf));
+        assert.equal(failed.attributes["error.type"], "AssertionError");
+        assert.deepEqual(active.map(traceparentOf), [others[0], ...others].map(traceparentOf));
+        assert.deepEqual(others[0].attributes, {
+          ...attributesOf("model"),
+          "messaging.batch.message_count": 2,
+        });
         assert.deepEqual(
-          others.map(({ name, links }) => [name, links[0]?.context.traceId]),
-          [
-            ["process model", correlation_id],
-            ["process model", undefined],
-          ],
+          others.map(({ name, links }) => [name, ...links.map((link) => link.context.traceId)]),
+          [["process model", correlation_id], ["process model"]],
         );
         if (driver === sqlite)
           await assert.rejects(

@@ -89,11 +89,13 @@ describe("a shared pool", optionsOf(postgres), () => {
   test("serves project while waiting requests hold all other connections", async (t) => {
     const { store, open, outcome, book, project, assertAmounts } = await setUp(t, postgres);
     const pool = open("", { max: 2 });
+    await pool.query("CREATE TABLE unused ()");
     const running = [
       project({ untilCaughtUp: false }, pool),
       store.project("second", pool, {
         handler() {},
         filter: { names: [open.schema] },
+        tables: ["unused"],
         allowExpired: true,
       }),
     ];

@@ -1,6 +1,5 @@
 import type { Event } from "../events.js";
 import type { Definition } from "./definition.js";
-import type { Selection } from "./selection.js";
 
 export const TABLE = "sierradb_read_models";
 export const COLUMNS = "(name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)";
@@ -39,14 +38,17 @@ export interface Stored {
 export interface Locked {
   /** Undefined if the read model has no checkpoint. */
   stored?: Stored;
-  /** The tables that have rows. */
+  /** The tables that have rows. A secured table can be among them only before the first page. */
   filled: string[];
 }
 
-/** A new token, and the filter for the definition. Without a filter, no definition is written. */
+/** A definition without what the transaction knows about the tables. */
+export type Intent = Omit<Definition, "tables" | "filled">;
+
+/** A new token. Without an intent, the definition stays. */
 export interface Replacement {
   token: string;
-  selection?: Selection;
+  intent?: Intent;
 }
 
 /** The transaction of a page. */
@@ -54,7 +56,9 @@ export interface Step {
   from: string;
   to: string;
   changes: Iterable<Change>;
-  /** Decides before the first handler. Must return false without a definition. */
+  /** Replaces the definition. Without it, only the tables that have rows are recorded. */
+  intent?: Intent;
+  /** Decides before the first handler. */
   admits(found: Locked): boolean;
 }
 

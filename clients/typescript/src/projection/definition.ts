@@ -12,12 +12,14 @@ export interface Definition extends Selection {
   tables: string[];
   /** The tables that had rows at the last commit. */
   filled: string[];
+  /** Whether `reset` has stored the filter, and no page has followed. */
+  isFixed?: boolean;
 }
 
 export function encodeDefinition(definition: Definition): string {
-  const { tables, filled, names, prefixes, version, hasOnDeletion } = definition;
-  const onDeletion = hasOnDeletion ? { on_deletion: true } : {};
-  return stringify({ tables, filled, names, prefixes, version, ...onDeletion });
+  const { tables, filled, names, prefixes, version, hasOnDeletion, isFixed } = definition;
+  const flags = { on_deletion: hasOnDeletion || undefined, fixed: isFixed || undefined };
+  return stringify({ tables, filled, names, prefixes, version, ...flags });
 }
 
 /** Returns the values of the two rows. */
@@ -38,6 +40,7 @@ function decodeDefinition(json: unknown, token: string): Definition | undefined 
       prefixes: listOf(fields.prefixes),
       version,
       hasOnDeletion: fields.on_deletion === true,
+      isFixed: fields.fixed === true,
     };
   } catch {
     return undefined;

@@ -1,10 +1,10 @@
 // The rules by which an instance takes up a checkpoint. They apply under the row's lock.
 import { isDeepStrictEqual } from "node:util";
-import type { Location, Locked, Replacement, Stored } from "./checkpoint.js";
+import type { Change, Location, Locked, Replacement, Step, Stored } from "./checkpoint.js";
 import type { Definition } from "./definition.js";
 import type { MissedEventSearch } from "./history.js";
 import * as messages from "./messages.js";
-import { additionsOf, isSameSelection, type Selection } from "./selection.js";
+import { isSameSelection, type Selection } from "./selection.js";
 import { filterVersionOf, hasPosition, isIncomplete, startOf, withFilterOf } from "./token.js";
 
 /** What an instance has learned from the store about a checkpoint with a position. */
@@ -38,41 +38,55 @@ export class Deployment {
     );
   }
 
-  /** Returns whether a page may be applied. If not, `takeUp` repairs or reports the cause. */
-  admits({ stored, filled }: Locked): boolean {
-    return stored !== undefined && this.isRecordedIn(stored) && !this.findEmptied(stored, filled);
+  /** Returns a page's transaction. The first page decides the filter, and records the definition. */
+  stepOf(from: string, to: string, changes: Iterable<Change>): Step {
+    const intent = hasPosition(from) ? undefined : this.selection;
+    return { from, to, changes, intent, admits: (found) => this.admits(found) };
   }
 
   /** Returns the checkpoint to continue with, or undefined if it must be read again. */
   takeUp({ stored, filled }: Locked, preparation?: Preparation): Replacement | undefined {
     const { selection } = this;
-    const start = { token: startOf(selection.version), selection };
-    if (!stored) {
-      if (filled.length > 0) throw new LostCheckpoint(filled[0]);
-      return start;
-    }
-    const { token, definition } = stored;
-    if (filterVersionOf(token) > selection.version || isIncomplete(token)) return undefined;
-    const isNewer = filterVersionOf(token) < selection.version;
-    if (!hasPosition(token)) {
-      if (definition && !isNewer) this.checkCovers(definition);
-      return start;
+    const storedVersion = filterVersionOf(stored?.token ?? "");
+    if (storedVersion > selection.version || isIncomplete(stored?.token ?? "")) return undefined;
+    if (!stored || !hasPosition(stored.token)) {
+      const obstacle = this.findObstacleToStart(stored?.definition, filled);
+      if (obstacle) throw obstacle;
+      return stored ?? { token: startOf(selection.version), intent: selection };
     }
 
     if (!preparation || !hasSameFilter(preparation.stored, stored)) return undefined;
+    const { token, definition } = stored;
+    const isNewer = storedVersion < selection.version;
     if (definition && !isNewer) this.checkSameTables(definition);
-    const emptied = this.findEmptied(stored, filled);
-    if (emptied) throw messages.emptied(this.name, emptied);
+    const loss = definition && this.findLostRows(definition, filled);
+    if (loss) throw loss;
     if (preparation.search && !preparation.search.verify(token)) return undefined;
     // A page could lose every race against a busy instance, so whichever token is found is converted.
-    return { token: isNewer ? withFilterOf(preparation.model, token) : token, selection };
+    return { token: isNewer ? withFilterOf(preparation.model, token) : token, intent: selection };
   }
 
-  /** Keeps an instance of the previous release from undoing a reset with a wider filter. */
-  private checkCovers(definition: Definition): void {
-    if (additionsOf(this.selection, definition).length > 0) {
-      throw messages.anotherFilter(this.name, definition.version);
+  /** Returns whether a page may be applied. If not, `takeUp` repairs or reports the cause. */
+  private admits({ stored, filled }: Locked): boolean {
+    if (!stored) return false;
+    const { token, definition } = stored;
+    if (!hasPosition(token)) return !this.findObstacleToStart(definition, filled);
+    return !!definition && this.isRecordedIn(stored) && !this.findLostRows(definition, filled);
+  }
+
+  /** Only the tables of a reset may have rows before the first page. */
+  private findObstacleToStart(
+    definition: Definition | undefined,
+    filled: string[],
+  ): Error | undefined {
+    const { name, selection } = this;
+    // The server compares the filter only once the token has a position.
+    if (definition?.isFixed && definition.version === selection.version) {
+      const fixed = { ...definition, hasOnDeletion: selection.hasOnDeletion };
+      if (!isSameSelection(fixed, selection)) return messages.anotherFilter(name, fixed.version);
     }
+    const table = filled.find((each) => !definition?.tables.includes(each));
+    return table === undefined ? undefined : new LostCheckpoint(table);
   }
 
   private checkSameTables(definition: Definition): void {
@@ -82,12 +96,13 @@ export class Deployment {
     }
   }
 
-  private findEmptied({ token, definition }: Stored, filled: string[]): string | undefined {
-    if (!hasPosition(token) || !definition?.filled.length) return undefined;
+  private findLostRows(definition: Definition, filled: string[]): Error | undefined {
     const { tables, secured } = this.location;
     const empty = tables.filter((table) => !filled.includes(table) && !secured.includes(table));
-    const areAllReplaced = empty.length === tables.length;
-    return empty.find((table) => areAllReplaced || definition.filled.includes(table));
+    const emptied = empty.find((table) => definition.filled.includes(table));
+    if (emptied !== undefined) return messages.emptied(this.name, emptied);
+    const areAllReplaced = definition.filled.length > 0 && empty.length === tables.length;
+    return areAllReplaced ? messages.replaced(this.name, definition) : undefined;
   }
 }
 

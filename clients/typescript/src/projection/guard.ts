@@ -56,7 +56,7 @@ export class CheckpointGuard {
   /** Commits changes with the token `to`. Returns false if the token must be found again. */
   async advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean> {
     const { deployment } = this;
-    const step = { from, to, changes, admits: deployment.admits.bind(deployment) };
+    const step = deployment.stepOf(from, to, changes);
     const result = await this.checkpoint.advance(deployment.location, step);
     if (result === "refused") this.isVerified = false;
     return result === "committed";

@@ -89,15 +89,17 @@ export async function findCheckpoint(
   return undefined;
 }
 
-/** Returns the other schemas that have a checkpoint of this name without a definition. */
+/** Returns the other schemas with a checkpoint of this name that belongs to no tables there. */
 export async function findStrayCheckpoints(
   checkpoint: Checkpoint,
-  { schema: own }: Location,
+  { schema: own, tables }: Location,
 ): Promise<string[]> {
   const strays = [];
   for (const schema of await checkpoint.readableSchemas()) {
     const stored = schema === own ? undefined : await checkpoint.read(schema);
-    if (stored && !stored.definition) strays.push(schema);
+    if (!stored || stored.definition) continue;
+    const namesakes = await checkpoint.resolve(tables.map((table) => qualify(schema, table)));
+    if (namesakes.includes(undefined)) strays.push(schema);
   }
   return strays;
 }

@@ -63,6 +63,13 @@ export function emptied(name: string, table: string): SierraError {
   );
 }
 
+export function replaced(name: string, { filled }: Definition): SierraError {
+  return new ProjectionError(
+    `PROJECTION the read model ${name} had rows in ${JSON.stringify(filled)}, but its new tables ` +
+      "are empty. Copy the rows, or call reset with tables, or project under a new name",
+  );
+}
+
 export function otherTables(name: string, stored: Definition, own: readonly string[]): SierraError {
   return new ProjectionError(
     `PROJECTION the read model ${name} has the tables ${JSON.stringify(stored.tables)}, and not ` +

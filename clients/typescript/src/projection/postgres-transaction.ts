@@ -84,17 +84,26 @@ export class LockingTransaction {
     );
   }
 
+  /** Runs statements of the checkpoint after a handler, and returns their results. */
+  async query(statements: readonly string[]): Promise<Result[]> {
+    return (await this.session.query(this.inOwnRole(statements))).slice(1, -1);
+  }
+
   /** Runs the checkpoint's last statements and commits, in one round trip. */
   async commit(last: readonly string[]): Promise<void> {
-    const own = last.length > 0 ? [this.restoreRole(), ...last] : [];
+    const own = last.length > 0 ? this.inOwnRole(last) : [];
     const statements = [ALLOW_COMMIT, ...own, restoreSearchPath(this.searchPath), "COMMIT"];
     await this.session.query(statements, limits.commitMs);
   }
 
-  /** A handler's role may lack access to the checkpoint. */
-  restoreRole(): string {
-    const role = literal(this.role);
-    return `SELECT set_config('role', ${role}, true) WHERE current_setting('role') <> ${role}`;
+  /** A handler's role may lack access to the checkpoint. Deferred triggers keep that role. */
+  private inOwnRole(statements: readonly string[]): string[] {
+    return [
+      `SELECT set_config('sierradb.role', changed, true), set_config('role', ${literal(this.role)}, true)
+        FROM current_setting('role') AS changed`,
+      ...statements,
+      "SELECT set_config('role', current_setting('sierradb.role'), true)",
+    ];
   }
 }
 

@@ -13,10 +13,9 @@ import {
   type Stored,
   type Table,
 } from "./checkpoint.js";
-import { decodeStored, DEFINITION_PREFIX, encodeDefinition } from "./definition.js";
+import { decodeStored } from "./definition.js";
 import { cannotCreateTable, checkpointChanged, handlerFailed } from "./messages.js";
 import {
-  filledTables,
   hasRows,
   SELECT_READABLE_SCHEMAS,
   SELECT_SEARCH_PATH,
@@ -25,13 +24,10 @@ import {
 import type { PostgresPool } from "./postgres-driver.js";
 import { Lender } from "./postgres-lender.js";
 import { type Result, Session } from "./postgres-session.js";
-import {
-  limitLockWait,
-  literal,
-  LockingTransaction,
-  queryWithLockLimit,
-} from "./postgres-transaction.js";
+import { Statements } from "./postgres-statements.js";
+import { limitLockWait, LockingTransaction, queryWithLockLimit } from "./postgres-transaction.js";
 import { watchBackend } from "./postgres-watchdog.js";
+import { isAtStart } from "./token.js";
 
 /** The SQLSTATEs of an undefined table and an undefined schema. */
 const MISSING = ["42P01", "3F000"];
@@ -49,9 +45,7 @@ export class PostgresCheckpoint implements Checkpoint {
   readonly awaitsHandlers = true;
 
   private readonly lender: Lender;
-  /** The keys of the two rows, as constants. */
-  private readonly key: string;
-  private readonly definitionKey: string;
+  private readonly sql: Statements;
 
   /** The signal fails the running operation with `RetryableError`. */
   constructor(
@@ -60,8 +54,7 @@ export class PostgresCheckpoint implements Checkpoint {
     private readonly signal: AbortSignal,
   ) {
     this.lender = Lender.of(pool);
-    this.key = literal(name);
-    this.definitionKey = literal(DEFINITION_PREFIX + name);
+    this.sql = new Statements(name);
   }
 
   reserveConnection(): () => void {
@@ -89,10 +82,7 @@ export class PostgresCheckpoint implements Checkpoint {
 
   async read(schema: string): Promise<Stored | undefined> {
     try {
-      const [row] = await this.select(
-        `SELECT token, (${this.selectDefinition(schema)}) AS definition
-          FROM ${qualify(schema)} WHERE name = ${this.key}`,
-      );
+      const [row] = await this.select(this.sql.read(schema));
       return row && decodeStored(row.token, row.definition);
     } catch (error) {
       if (MISSING.includes(stateOf(error))) return undefined;
@@ -100,11 +90,11 @@ export class PostgresCheckpoint implements Checkpoint {
     }
   }
 
-  advance(location: Location, { from, to, changes, admits }: Step): Promise<StepResult> {
+  advance(location: Location, { from, to, changes, intent, admits }: Step): Promise<StepResult> {
     const { schema } = location;
     return Session.run(this.lender, this.signal, async (session) => {
       // In the UPDATE itself, the probes could deadlock with a TRUNCATE of a reset.
-      const statements = [this.update(schema, from, to), this.probe(location)];
+      const statements = [this.sql.update(schema, from, to), this.sql.probe(location)];
       const transaction = await LockingTransaction.begin(session, "BEGIN", statements).catch(
         (error: unknown) => {
           if (!MISSING.includes(stateOf(error))) throw error;
@@ -124,7 +114,8 @@ export class PostgresCheckpoint implements Checkpoint {
         }
       });
       const recorded = found.stored?.definition?.filled ?? [];
-      await transaction.commit(hasChanges ? [this.updateFilled(location, recorded)] : []);
+      if (intent) await transaction.commit(this.sql.storeDefinition(location, intent));
+      else await transaction.commit(hasChanges ? [this.sql.updateFilled(location, recorded)] : []);
       return "committed";
     });
   }
@@ -144,11 +135,11 @@ export class PostgresCheckpoint implements Checkpoint {
       if (!replacement) return rollBack(session, undefined);
 
       if (clear) await this.whileWatching(session, transaction, () => session.callHandler(clear));
-      const [, , updated] = await session.query([
-        transaction.restoreRole(),
+      const { intent } = replacement;
+      const [, updated] = await transaction.query([
         limitLockWait(),
-        this.update(schema, token, replacement.token),
-        ...this.storeDefinition(location, replacement),
+        this.sql.update(schema, token, replacement.token),
+        ...(intent ? this.sql.storeDefinition(location, intent) : []),
       ]);
       if (!updated.rowCount) throw checkpointChanged(this.name);
       await transaction.commit([]);
@@ -168,55 +159,21 @@ export class PostgresCheckpoint implements Checkpoint {
     }
   }
 
-  /** Inserts a missing row before it looks at the tables, so that no instance can fill them meanwhile. */
+  /** Inserts a missing row first, so that no instance can fill the tables before the probe. */
   private async lock(
     session: Session,
     location: Location,
   ): Promise<{ token: string; found: Locked }> {
-    const table = qualify(location.schema);
     const [inserted, locked, probed] = await queryWithLockLimit(session, [
-      `INSERT INTO ${table} (name, token) VALUES (${this.key}, '') ON CONFLICT DO NOTHING`,
-      `SELECT token FROM ${table} WHERE name = ${this.key} FOR UPDATE`,
-      this.probe(location),
+      this.sql.insert(location.schema),
+      this.sql.lock(location.schema),
+      this.sql.probe(location),
     ]);
     const token = locked.rows.at(0)?.token as string | undefined;
     if (token === undefined) throw new RetryableError("the checkpoint was deleted");
-    const found = lockedOf(token, probed);
-    if (!inserted.rowCount) return { token, found };
-    const secured = await findVisiblyFilled(session, location);
-    return { token, found: { filled: [...found.filled, ...secured] } };
-  }
-
-  private selectDefinition(schema: string): string {
-    return `SELECT token FROM ${qualify(schema)} WHERE name = ${this.definitionKey}`;
-  }
-
-  private probe(location: Location): string {
-    return `SELECT (${this.selectDefinition(location.schema)}) AS definition,
-      ${filledTables(location)}::text AS filled`;
-  }
-
-  private update(schema: string, from: string, to: string): string {
-    return `UPDATE ${qualify(schema)} SET token = ${literal(to)}
-      WHERE name = ${this.key} AND token = ${literal(from)}`;
-  }
-
-  private updateFilled(location: Location, recorded: readonly string[]): string {
-    return `UPDATE ${qualify(location.schema)}
-      SET token = jsonb_set(token::jsonb, '{filled}', probed.filled)::text
-      FROM (SELECT ${filledTables(location)} AS filled OFFSET 0) AS probed
-      WHERE name = ${this.definitionKey} AND probed.filled <> ${literal(JSON.stringify(recorded))}`;
-  }
-
-  private storeDefinition(location: Location, { selection }: Replacement): string[] {
-    if (!selection) return [];
-    const json = encodeDefinition({ ...selection, tables: location.tables, filled: [] });
-    return [
-      `INSERT INTO ${qualify(location.schema)} (name, token)
-        VALUES (${this.definitionKey}, ${literal(json)})
-        ON CONFLICT (name) DO UPDATE SET token = excluded.token`,
-      this.updateFilled(location, []),
-    ];
+    const { stored, filled } = lockedOf(token, probed);
+    if (isAtStart(token)) filled.push(...(await findVisiblyFilled(session, location)));
+    return { token, found: { stored: inserted.rowCount ? undefined : stored, filled } };
   }
 
   /** Runs a statement in a transaction of its own, which the statements of one round trip form. */

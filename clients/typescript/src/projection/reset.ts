@@ -96,7 +96,10 @@ export class Reset {
       }
     } catch (error) {
       if (!(error instanceof ExpiredError)) throw error;
-      throw new ExpiredError(`${error.message}. Nothing was cleared`);
+      const advice = ". The checkpoint records no filter, so pass filter to check only its events";
+      throw new ExpiredError(
+        `${error.message}. Nothing was cleared${selection === ALL_EVENTS ? advice : ""}`,
+      );
     } finally {
       this.reader.poller.disconnect();
     }
@@ -110,8 +113,9 @@ export class Reset {
         const selection = this.selectionAfter(stored);
         if (!isSameSelection(selection, checked)) return undefined;
         const version = selection?.version ?? filterVersionOf(stored?.token ?? "");
-        const areTablesKnown = location.tables.length > 0;
-        return { token: startOf(version), selection: areTablesKnown ? selection : undefined };
+        const isFixed = this.given !== undefined || stored?.definition?.isFixed;
+        const isKnown = selection !== undefined && location.tables.length > 0;
+        return { token: startOf(version), intent: isKnown ? { ...selection, isFixed } : undefined };
       },
       (db) => {
         this.mayBeCommitted = true;

@@ -5,6 +5,7 @@ import {
   type Checkpoint,
   COLUMNS,
   type DriverError,
+  type Intent,
   type Location,
   type Locked,
   qualify,
@@ -65,12 +66,14 @@ export class SqliteCheckpoint implements Checkpoint {
     return this.transact("DEFERRED", () => unlessMissing(() => this.selectStored(schema)));
   }
 
-  async advance(location: Location, { from, to, changes, admits }: Step): Promise<StepResult> {
+  async advance(
+    location: Location,
+    { from, to, changes, intent, admits }: Step,
+  ): Promise<StepResult> {
     return this.transact("IMMEDIATE", () => {
       const found = unlessMissing(() => this.probe(location));
       if (found && found.stored?.token !== from) return "overtaken";
-      const definition = found?.stored?.definition;
-      if (!found || !definition || !admits(found)) return "refused";
+      if (!found || !admits(found)) return "refused";
       let hasChanges = false;
       this.updateAround(location.schema, to, () => {
         for (const change of changes) {
@@ -78,10 +81,9 @@ export class SqliteCheckpoint implements Checkpoint {
           this.apply(change);
         }
       });
-      const filled = hasChanges ? findFilled(this.db, location) : definition.filled;
-      if (!isDeepStrictEqual(filled, definition.filled)) {
-        this.storeDefinition(location.schema, { ...definition, filled });
-      }
+      const definition = found.stored?.definition;
+      if (intent) this.storeDefinition(location, intent);
+      else if (definition && hasChanges) this.updateFilled(location, definition);
       return "committed";
     });
   }
@@ -91,18 +93,15 @@ export class SqliteCheckpoint implements Checkpoint {
     decide: (found: Locked) => Replacement | undefined,
     clear?: (db: unknown) => unknown,
   ): Promise<string | undefined> {
-    const { schema, tables } = location;
+    const { schema } = location;
     return this.transact("IMMEDIATE", () => {
       const stored = unlessMissing(() => this.selectStored(schema));
       const replacement = decide({ stored, filled: findFilled(this.db, location) });
       if (!replacement) return undefined;
-      const { token, selection } = replacement;
+      const { token, intent } = replacement;
       if (!stored) this.db.exec(`CREATE TABLE IF NOT EXISTS ${qualify(schema)} ${COLUMNS}`);
       this.updateAround(schema, token, () => this.checkHandlerResult(clear?.(this.db)));
-      if (selection) {
-        const filled = findFilled(this.db, location);
-        this.storeDefinition(schema, { ...selection, tables, filled });
-      }
+      if (intent) this.storeDefinition(location, intent);
       return token;
     });
   }
@@ -123,8 +122,15 @@ export class SqliteCheckpoint implements Checkpoint {
     return row && decodeStored(row[0], row[1]);
   }
 
-  private storeDefinition(schema: string, definition: Definition): void {
-    this.storeRow(schema, DEFINITION_PREFIX + this.name, encodeDefinition(definition));
+  private updateFilled(location: Location, definition: Definition): void {
+    if (isDeepStrictEqual(findFilled(this.db, location), definition.filled)) return;
+    this.storeDefinition(location, definition);
+  }
+
+  private storeDefinition(location: Location, intent: Intent): void {
+    const { schema, tables } = location;
+    const json = encodeDefinition({ ...intent, tables, filled: findFilled(this.db, location) });
+    this.storeRow(schema, DEFINITION_PREFIX + this.name, json);
   }
 
   private storeRow(schema: string, name: string, token: string): void {
