@@ -77,13 +77,16 @@ class Fold(Generic[T]):
 
     async def _read_back(self, call: Call, state_format: StateFormat, cache: SnapshotCache | None) -> T:
         """Returns the state as a snapshot would restore it, and stores that snapshot if one is due."""
+        is_due = cache is not None and self._is_complete and self._applied >= cache.options.every
+        if not is_due and not state_format.has_distinguishable_copies:
+            return self._state  # the conversion would yield an identical copy, or be rejected
         state: T
         try:
             content, state = state_format.round_trip(self._state)
         except UnsupportedState as error:
             warn_of_unsupported_state(call, self.stream, error)
             return self._state
-        if cache and self.newest and self._is_complete and self._applied >= cache.options.every:
+        if is_due and cache and self.newest:
             await cache.store(content, self.newest)
         return state
 

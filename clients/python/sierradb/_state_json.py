@@ -13,8 +13,8 @@ from typing import Any, TypeAlias
 from uuid import UUID
 
 from ._json import Json
-from ._private_fields import require_public_fields
 from ._state_equality import difference
+from ._state_types import declared_types, has_distinguishable_copies, is_anything, require_public_fields
 
 _Decoder: TypeAlias = Callable[[Json], Any]
 
@@ -40,8 +40,9 @@ class StateFormat:
     """The JSON form of a state, whose type is the annotated result of `evolve`, or else that of the initial state."""
 
     def __init__(self, initial: object, evolve: Callable[..., object]) -> None:
-        self._types = [*_declared_result(evolve), type(initial)]
+        self._types = declared_types(initial, evolve)
         require_public_fields(self._types, initial)
+        self.has_distinguishable_copies = has_distinguishable_copies(self._types)
 
     def round_trip(self, state: object) -> tuple[bytes, Any]:
         """Returns JSON from which `load` restores an equal state, and that restored state."""
@@ -109,26 +110,12 @@ def _encode_key(key: object) -> str:
     return encoded if isinstance(encoded, str) else _text_of(encoded)
 
 
-def _declared_result(evolve: Callable[..., object]) -> list[object]:
-    while isinstance(evolve, partial):
-        evolve = evolve.func
-    try:
-        declared = typing.get_type_hints(evolve)["return"]
-    except Exception:  # the annotation is missing, or cannot be evaluated
-        return []
-    return [] if _is_anything(declared) else [declared]
-
-
-def _is_anything(declared: object) -> bool:
-    return declared is Any or declared is object or isinstance(declared, typing.TypeVar)
-
-
 @lru_cache(maxsize=1000)
 def _decoder(declared: Any) -> _Decoder:
     """Returns a function that raises an exception unless its argument is the JSON form of the type."""
     kind = typing.get_origin(declared) or declared
     arguments = typing.get_args(declared)
-    if _is_anything(declared):
+    if is_anything(declared):
         return lambda value: value
     if kind is float:
         return partial(_require, (float, int))

@@ -126,6 +126,7 @@ def test_errors_that_need_a_rebuild_name_reset(connect, server, store, stream, c
     server.script("EFEED", Error("DIVERGED the token is ahead"))
     with pytest.raises(DivergedError, match=advice):
         connect(server.url).project("bookings", db, insert, booked(stream), tables=TABLES)
+    catch_up(db, insert, filter=booked(stream, 3))
     run_sql(open_db, "UPDATE sierradb_read_models SET token = 'incomplete.3' WHERE name = 'bookings'")
     with pytest.raises(ProjectionError, match=advice):
         catch_up(db, insert, filter=booked(stream, 4))

@@ -153,6 +153,20 @@ def test_state_that_contains_itself_is_refused():
         format_of([]).round_trip(state)
 
 
+@pytest.mark.parametrize(
+    ("declared", "expected"),
+    [
+        (Owner | Hold | Totals | dict[str, Any], False),
+        (Account, True),
+        (list[Login], True),
+        (dict[str, NewType("Tags", frozenset[str])], True),
+        (tuple[datetime, ...] | None, True),
+    ],
+)
+def test_only_sets_times_and_models_differ_from_their_equal_copies(declared, expected):
+    assert format_of(None, declared).has_distinguishable_copies == expected
+
+
 class Cached:
     def __init__(self):
         self._total = 0
