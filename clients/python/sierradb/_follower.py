@@ -26,6 +26,8 @@ from ._protocol import Argument, Reply, as_map
 
 NeedsEvent: TypeAlias = Callable[[str, str], bool]  # takes a stream and the name of an event
 
+_PAUSE_SECONDS = 0.05
+
 
 class Follower:
     """A consumer that keeps its own token."""
@@ -67,6 +69,14 @@ class Follower:
     async def poll_without_blocking(self, token: str, deadline: Deadline) -> Page:
         """Returns the next page even if that page is empty, or raises RetryTimeoutError."""
         return await self._fetch(token, deadline)
+
+    async def catch_up_from(self, token: str, deadline: Deadline) -> Page:
+        """Returns a page that advances or reaches the end, and waits while there is none, as during an election."""
+        while True:
+            page = await self._fetch(token, deadline)
+            if page.caught_up or page.token != token:
+                return page
+            await self._pool.sleep(_PAUSE_SECONDS)
 
     async def _fetch(self, token: str, deadline: Deadline, *options: Argument) -> Page:
         call = Call(self._pool, deadline, is_consumer=True)

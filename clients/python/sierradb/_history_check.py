@@ -6,11 +6,9 @@ from ._deadline import Deadline
 from ._definition import Selection
 from ._errors import ExpiredError
 from ._events import ERASED
-from ._feed import Filter, Page
+from ._feed import Filter
 from ._follower import Follower
 from ._pool import Pool
-
-_PAUSE_SECONDS = 0.05
 
 
 class Needs(NamedTuple):
@@ -34,19 +32,10 @@ async def require_history(pool: Pool, name: str, needs: Needs, timeout: float) -
     )
     token = ""
     try:
-        while not (page := await _next_page(pool, follower, token, Deadline(timeout))).caught_up:
+        while not (page := await follower.catch_up_from(token, Deadline(timeout))).caught_up:
             token = page.token
     except ExpiredError as error:
         advice = (
             "" if needs.selection else ". The checkpoint records no filter, so pass filter to check only its events"
         )
         raise ExpiredError(f"{error}. Nothing was cleared{advice}") from None
-
-
-async def _next_page(pool: Pool, follower: Follower, token: str, deadline: Deadline) -> Page:
-    """Waits while the feed makes no progress, as during an election."""
-    while True:
-        page = await follower.poll_without_blocking(token, deadline)
-        if page.caught_up or page.token != token:
-            return page
-        await pool.sleep(_PAUSE_SECONDS)

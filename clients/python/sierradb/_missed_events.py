@@ -28,8 +28,9 @@ class MissedEventSearch:
         allow_erased: bool,
     ) -> None:
         self.old = old
+        self._new = new
         self._name = name
-        self._first_added: dict[int, Event] = {}  # by partition, also beyond the checkpoint, which moves on
+        self._first_added: dict[int, Event] = {}  # by partition, also beyond the checkpoint, which advances
         self._tokens: dict[Follower, str] = {}
         needs_erased = None if allow_erased else self._is_added
         for filter in _filters_of_additions(old, new):
@@ -37,7 +38,6 @@ class MissedEventSearch:
                 pool, filter, is_stopped, allow_expired=allow_expired, read_model=name, needs_erased=needs_erased
             )
             self._tokens[follower] = ""
-        self._new = new
 
     async def require_none_before(self, checkpoint: str, deadline: Deadline) -> None:
         """Raises MissedEventsError, or RetryTimeoutError if the search is unfinished."""
@@ -45,7 +45,7 @@ class MissedEventSearch:
         self._require_none_in(passed)
         for follower, token in self._tokens.items():
             while is_before(token, checkpoint):
-                page = await follower.poll_without_blocking(token, deadline)
+                page = await follower.catch_up_from(token, deadline)
                 token = self._tokens[follower] = page.token
                 self._remember(page.events)
                 self._require_none_in(passed)
