@@ -409,7 +409,7 @@ public final class Processor<E> {
         if (onDeletion != null) {
             return DeletionPolicy.HANDLE;
         }
-        return allowsExpired || tables.isEmpty() ? DeletionPolicy.IGNORE : DeletionPolicy.FAIL;
+        return allowsExpired ? DeletionPolicy.IGNORE : DeletionPolicy.FAIL;
     }
 
     /**

@@ -113,6 +113,9 @@ public final class MissedExpiredEventDetector {
                 && prefixes.each().stream()
                         .anyMatch(prefix ->
                                 overlaps(prefix, streams, fields.getOrDefault("except", "")))) {
+            if (!selectsSnapshotStreams && fields.containsKey("events_end")) {
+                last = Math.min(last, number(fields, "events_end") - 1); // the range can be longer
+            }
             expiry = new Expiry(last, 1, "streams " + streams + "*");
         } else {
             return;

@@ -41,7 +41,7 @@ public abstract class ProcessorWorker<E> {
 
     private static final long LAST_SAVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
+    private static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
 
     final KeyedExecutor executor;
     private final CheckpointStore store;

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -130,16 +129,13 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     }
 
     /** A subscription silently omits the streams that its user cannot read. */
-    private void requireReadableTombstones() throws Exception {
+    private void requireReadableTombstones() {
         try {
-            lookup.scanTombstones(0, Long.MAX_VALUE, TOMBSTONE_TIMEOUT_MILLIS, tombstone -> {});
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof RefusedException refusal) {
-                throw new ProjectionException(
-                        "%s cannot receive deletions (%s). Let the user read the stream $erased"
-                                .formatted(executor.name, refusal.getMessage()));
-            }
-            throw e;
+            lookup.scanTombstones(/* partition= */ 0, Long.MAX_VALUE, tombstone -> {});
+        } catch (RefusedException e) {
+            throw new ProjectionException(
+                    "%s cannot receive deletions (%s). Let the user read the stream $erased"
+                            .formatted(executor.name, e.getMessage()));
         }
     }
 

@@ -178,7 +178,7 @@ public final class EventLookup {
     }
 
     /** Visits the tombstones with the client's timeout and exceptions. */
-    void scanTombstones(int partition, long start, Consumer<StoredEvent> visitor) {
+    public void scanTombstones(int partition, long start, Consumer<StoredEvent> visitor) {
         try {
             scanTombstones(partition, start, Long.MAX_VALUE, visitor);
         } catch (InterruptedException e) {

@@ -101,6 +101,21 @@ class MissedExpiredEventDetectorTest {
     }
 
     @Test
+    void retentionPolicy_countsOnlyUpToItsLastEvent() throws Exception {
+        String json =
+                "{\"prefix\":\"\",\"first_sequence\":10,\"last_sequence\":20,\"events_end\":15}";
+        assertThat(detector("", "PrefixExpired", json).skip(14, 15)).isNotNull();
+        assertThat(detector("", "PrefixExpired", json).skip(15, 30)).isNull();
+    }
+
+    @Test
+    void expiredReceipts_doNotCount() throws Exception {
+        String json = "{\"prefix\":\"request:\",\"first_sequence\":10,\"last_sequence\":20}";
+        assertThat(detector("", "PrefixExpired", json).skip(0, 30)).isNull();
+        assertThat(trimOf("request:1").skip(0, 30)).isNull();
+    }
+
+    @Test
     void trimOfRejectionReasons_isIgnored() throws Exception {
         assertThat(trimOf("$deadline-$reason-a").skip(0, 100)).isNull();
     }
