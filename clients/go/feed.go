@@ -124,6 +124,8 @@ type feed struct {
 
 	// needsErased reports whether an erased event is a gap. If it is nil, none is.
 	needsErased func(stream, formerName string) bool
+
+	asksForFormerNames bool // from the first erased event on, because the field costs time for each event
 }
 
 func newFeed(store *Store, options FollowOptions) *feed {
@@ -153,7 +155,7 @@ func (f *feed) nextStoredPage(ctx context.Context, token string) (*Page, error) 
 
 func (f *feed) poll(ctx context.Context, token string, block command) (*Page, error) {
 	fields := recordFields
-	if f.needsErased != nil {
+	if f.asksForFormerNames {
 		fields = recordFieldsWithFormerName
 	}
 	words := slices.Concat(command{"EFEED", "AFTER", token}, f.options.Start.arguments, f.options.Filter.arguments(), block, fields)
@@ -173,13 +175,22 @@ func (f *feed) poll(ctx context.Context, token string, block command) (*Page, er
 			return nil, err
 		}
 	}
+	if f.needsErased == nil || !slices.ContainsFunc(page.Events, isErased) {
+		return page, nil
+	}
+	if !f.asksForFormerNames {
+		f.asksForFormerNames = true
+		return f.poll(ctx, token, block)
+	}
 	return page, f.checkErased(page, replies[0])
 }
+
+func isErased(event Event) bool { return event.Name == erasedEventName && isApplicationStream(event.Stream) }
 
 func (f *feed) checkErased(page *Page, reply any) error {
 	var d decoder
 	for i, event := range page.Events {
-		if f.needsErased == nil || event.Name != erasedEventName || !isApplicationStream(event.Stream) {
+		if !isErased(event) {
 			continue
 		}
 		if name := d.formerName(d.array(d.field(reply, "events"))[i]); f.needsErased(event.Stream, name) {

@@ -43,7 +43,7 @@ func (p *projection) commit(ctx context.Context, choose func(*checkpointTx) (str
 }
 
 func (r *pageRun) apply(ctx context.Context, t *checkpointTx, token string, page *Page) error {
-	events := slices.DeleteFunc(page.Events, func(event Event) bool { return r.handlerOf(event) == nil })
+	events := slices.DeleteFunc(page.Events, func(event Event) bool { return !r.handles(event) })
 	move := t.move
 	if len(events) > 0 {
 		move = t.beginMove
@@ -81,23 +81,23 @@ func (r *pageRun) handle(tx *sql.Tx, events []Event) (err error) {
 		if err := cmp.Or(r.handling.Err(), store.lifetime.Err()); err != nil {
 			return err
 		}
-		if err := r.handlerOf(event)(store.withCause(ctx, event), tx, event); err != nil {
+		handler := r.handler
+		if event.Stream == tombstoneStream {
+			handler = r.options.OnDeletion
+		}
+		if err := handler(store.withCause(ctx, event), tx, event); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// handlerOf returns nil for an event that the read model skips.
-func (p *projection) handlerOf(event Event) ProjectHandler {
-	switch filter := p.options.Filter; {
-	case isDeletion(event, filter):
-		return p.options.OnDeletion
-	case isApplicationEvent(event) && filter.selectsName(event.Name):
-		return p.handler
-	default:
-		return nil
+// handles returns false for an event that the read model skips.
+func (p *projection) handles(event Event) bool {
+	if event.Stream == tombstoneStream {
+		return p.options.OnDeletion != nil && isDeletion(event, p.options.Filter)
 	}
+	return isApplicationEvent(event) && p.options.Filter.selectsName(event.Name)
 }
 
 // recoverInto turns a panic into an error. It must be deferred.
