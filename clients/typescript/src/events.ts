@@ -13,7 +13,7 @@ export interface NewEvent {
   metadata?: unknown;
   /** A UUID. By default, the client generates one. */
   id?: string;
-  /** The version of the payload's schema. The default is 1. A higher one is added to the metadata. */
+  /** The version of the payload's schema. A version above 1 is added to the metadata. */
   eventVersion?: number;
 }
 

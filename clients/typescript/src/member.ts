@@ -80,7 +80,7 @@ export class Member {
     return Boolean(reply);
   }
 
-  /** Lets the node fail before a gap. An older node only flags the page, also for unrelated streams. */
+  /** Lets the node fail before a gap. An older node only flags the page, for any stream. */
   private async pollCompletely(
     connection: Link,
     action: Command,

@@ -97,16 +97,19 @@ export class SnapshotFormat {
 
   /** Returns undefined unless a state reads back equal from JSON. Throws at private fields. */
   private convert(state: unknown): { json: string; copy: unknown } | undefined {
-    if (!isPlainTree(state, new Set())) return undefined;
     try {
+      if (!isPlainTree(state, new Set())) return undefined;
       const json = stringify(state);
       const copy = this.parser(json);
       return isDeepStrictEqual(copy, state) ? { json, copy } : undefined;
-    } catch {
+    } catch (error) {
+      if (error instanceof PrivateFieldsError) throw error;
       return undefined; // JSON cannot represent the state
     }
   }
 }
+
+class PrivateFieldsError extends TypeError {}
 
 /**
  * Finds what a comparison overlooks: shared objects, accessors and hidden properties. Throws at
@@ -117,7 +120,7 @@ function isPlainTree(value: unknown, seen: Set<object>): boolean {
   if (seen.has(value)) return false;
   seen.add(value);
   if (hasPrivateFields(value)) {
-    throw new TypeError(
+    throw new PrivateFieldsError(
       `snapshots cannot store the private fields of ${value.constructor.name}: use plain ` +
         "objects as the state, or omit the option snapshots",
     );

@@ -65,7 +65,7 @@ export interface Step {
 /** A step is overtaken if its token was replaced, and refused also if a table is missing. */
 export type StepResult = "committed" | "overtaken" | "refused";
 
-/** A read model in the application's database. Each asynchronous method can throw `RetryableError`. */
+/** A read model's rows in a database. Each asynchronous method can throw `RetryableError`. */
 export interface Checkpoint {
   /** The name of the read model. */
   readonly name: string;

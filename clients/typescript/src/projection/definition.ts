@@ -27,7 +27,7 @@ export function decodeStored(token: string, definition: unknown): Stored {
   return { token, definition: decodeDefinition(definition, token) };
 }
 
-/** Returns undefined if a definition is missing, unreadable, or of another version than the token. */
+/** Returns undefined if a definition is missing or unreadable, or lacks the token's version. */
 function decodeDefinition(json: unknown, token: string): Definition | undefined {
   try {
     const fields = parse(String(json)) as Record<string, unknown>;

@@ -38,7 +38,7 @@ export class Deployment {
     );
   }
 
-  /** Returns a page's transaction. The first page decides the filter, and records the definition. */
+  /** Returns a page's transaction. The first page also records the definition. */
   stepOf(from: string, to: string, changes: Iterable<Change>): Step {
     const intent = hasPosition(from) ? undefined : this.selection;
     return { from, to, changes, intent, admits: (found) => this.admits(found) };
@@ -62,7 +62,7 @@ export class Deployment {
     const loss = definition && this.findLostRows(definition, filled);
     if (loss) throw loss;
     if (preparation.search && !preparation.search.verify(token)) return undefined;
-    // A page could lose every race against a busy instance, so whichever token is found is converted.
+    // A page could lose every race against a busy instance, so this converts any token.
     return { token: isNewer ? withFilterOf(preparation.model, token) : token, intent: selection };
   }
 

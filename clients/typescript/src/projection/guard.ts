@@ -62,7 +62,7 @@ export class CheckpointGuard {
     return result === "committed";
   }
 
-  /** Runs a request for the page after a token. An error counts only if the token is still stored. */
+  /** Requests the page after a token. An error counts only if the token is still stored. */
   async fetch(token: string, request: () => Promise<Page | undefined>): Promise<Page | undefined> {
     try {
       return await request();

@@ -66,8 +66,8 @@ export class Scan {
 
 /**
  * Looks for events that a new filter adds, and that the checkpoint has passed. Instances with the
- * previous filter advance the checkpoint meanwhile. The search therefore continues to the end of the
- * feed, and its result is compared with the checkpoint under the row's lock.
+ * previous filter advance the checkpoint meanwhile. The search therefore continues to the end of
+ * the feed, and its result is compared with the checkpoint under the row's lock.
  */
 export class MissedEventSearch {
   private readonly scans: Scan[];
@@ -82,7 +82,7 @@ export class MissedEventSearch {
     this.scans = additionsOf(previous, next).map((added) => new Scan(reader, added, added.names));
   }
 
-  /** Continues to the end of the feed, or until a token has missed an event, or the signal aborts. */
+  /** Continues until the feed ends, the token has missed an event, or the signal aborts. */
   async run(token: string, signal: AbortSignal): Promise<void> {
     for (const scan of this.scans) {
       while (!this.findMissed(token)) {

@@ -2,7 +2,7 @@ import { ProjectionError } from "../errors.js";
 import type { ConsumerSpan, Tracer } from "../tracing.js";
 import { type Change, RetryableError } from "./checkpoint.js";
 
-/** The span of a page. It starts with the first handler, so an instance that loses the page has none. */
+/** Starts with the first handler, so that an instance that loses the page has no span. */
 export class PageSpan {
   /** The changes of the page, whose handlers run inside the span. */
   readonly changes: readonly Change[];
