@@ -479,6 +479,7 @@
                 <include>src/*/java/**/*.java</include>
                 <include>.mvn/builder/*.java</include>
                 <include>examples/*/src/*/java/**/*.java</include>
+                <include>clients/conformance/drivers/java/src/main/java/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>
@@ -710,6 +711,9 @@
         its own build directory, because classes that were compiled without the checks would count as up to date.
       -->
       <id>lint</id>
+      <modules>
+        <module>clients/conformance/drivers/java</module>
+      </modules>
       <properties>
         <build.folder>target/lint</build.folder>
       </properties>
@@ -754,6 +758,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The Java driver of clients/conformance/run, which is no part of a release. -->
+      <id>conformance</id>
+      <modules>
+        <module>clients/conformance/drivers/java</module>
+      </modules>
     </profile>
     <profile>
       <!-- The javac plugins of the profile lint, as dependencies that .ci/lint-java can copy. -->

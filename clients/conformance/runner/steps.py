@@ -1,0 +1,100 @@
+"""Executes the steps of one run."""
+
+import re
+import time
+from collections.abc import Mapping
+from typing import Any
+
+from cases import Run
+from database import Database
+from drivers import TIMEOUT_SECONDS, Driver
+from expectations import difference
+from store import Store
+
+_POLL_SECONDS = 0.02
+
+
+class StepFailure(Exception):
+    """A step has not had the expected result."""
+
+
+class Execution:
+    def __init__(
+        self, run: Run, run_id: str, drivers: Mapping[str, Driver], store: Store, database: Database | None
+    ) -> None:
+        self._run = run
+        self._run_id = run_id
+        self._drivers = drivers
+        self._store = store
+        self._database = database
+        self._variables = {role.upper(): value for role, value in run.roles.items()}
+        self._variables |= {"RUN": run_id, "TAG": f"{{{run_id}}}"}
+
+    def run(self) -> None:
+        for number, step in enumerate(self._run.steps, start=1):
+            try:
+                self._run_step(self._substitute(step))
+            except Exception as error:
+                raise StepFailure(f"step {number}, {next(iter(step))}: {error}") from error
+
+    def _run_step(self, step: dict[str, Any]) -> None:
+        (action,) = step.keys() - {"expect", "await", "save"}
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while True:
+            result = self._perform(action, step[action])
+            problem = difference(step.get("await") or step.get("expect", {}), result)
+            if problem is None:
+                break
+            if "await" not in step or time.monotonic() > deadline:
+                raise StepFailure(problem)
+            time.sleep(_POLL_SECONDS)
+        for variable, path in step.get("save", {}).items():
+            self._variables[variable] = _select(result, path)
+
+    def _perform(self, action: str, arguments: Any) -> dict[str, Any]:
+        role, operation = action.split(".")
+        result: dict[str, Any]
+        if role == "store":
+            result = getattr(self._store, operation)(arguments)
+        elif role == "database":
+            result = getattr(self._database, operation)(arguments)
+        else:
+            request = _with_events(arguments)
+            if "append" in request:
+                request["append"] = [_with_events(append) for append in request["append"]]
+            if self._database:
+                request["database"] = self._database.url
+            result = self._drivers[self._run.roles[role]].call(operation, request)
+        if "events" in result:
+            # A consumer without prefixes also receives the events of other runs.
+            result["events"] = [event for event in result["events"] if self._run_id in event["stream"]]
+            result["values"] = [_value_of(event) for event in result["events"]]
+        return result
+
+    def _substitute(self, value: Any) -> Any:
+        if isinstance(value, str):
+            return re.sub(r"\b[A-Z]+\b", lambda word: self._variables.get(word[0], word[0]), value)
+        if isinstance(value, list):
+            return [self._substitute(item) for item in value]
+        if isinstance(value, dict):
+            return {self._substitute(key): self._substitute(item) for key, item in value.items()}
+        return value
+
+
+def _with_events(arguments: dict[str, Any]) -> dict[str, Any]:
+    """Expands `values`, the short form of events with the name Added."""
+    request = dict(arguments)
+    if "values" in request:
+        request["events"] = [{"name": "Added", "data": {"value": value}} for value in request.pop("values")]
+    return request
+
+
+def _value_of(event: dict[str, Any]) -> Any:
+    data = event.get("data")
+    return data["value"] if isinstance(data, dict) and "value" in data else event["name"]
+
+
+def _select(result: Any, path: str) -> str:
+    for key in path.split("."):
+        result = result[int(key) if key.isdigit() else key]
+    return str(result)

@@ -1,0 +1,44 @@
+"""The role `store`, which reaches the server without a client, and so shows what the clients have stored."""
+
+import json
+from typing import Any
+
+from redis import Redis
+
+
+class Store:
+    def __init__(self, url: str) -> None:
+        self._redis = Redis.from_url(url, protocol=3)
+
+    def command(self, words: list[str | int]) -> dict[str, Any]:
+        self._send(*words)
+        return {}
+
+    def scan(self, arguments: dict[str, str]) -> dict[str, Any]:
+        """Reads a stream. Looks for snapshots only under the partition key of their stream."""
+        stream = arguments["stream"]
+        key = self._send("ESCAN", stream.removesuffix("~"), "+", "-", "COUNT", 1, "CONSISTENT")[b"partition_key"]
+        page = self._send("ESCAN", stream, "-", "+", "PARTITION_KEY", key)
+        return {"events": [_describe(event) for event in page[b"events"]]}
+
+    def _send(self, *words: str | bytes | int) -> Any:
+        return self._redis.execute_command(*words)  # type: ignore[no-untyped-call]
+
+
+def _describe(event: dict[bytes, Any]) -> dict[str, Any]:
+    return {
+        "id": event[b"event_id"].decode(),
+        "stream": event[b"stream_id"].decode(),
+        "version": event[b"stream_version"],
+        "name": event[b"event_name"].decode(),
+        "hex": event[b"payload"].hex(),
+        "data": _parse(event[b"payload"]),
+        "metadata": _parse(event[b"metadata"] or b"{}"),
+    }
+
+
+def _parse(content: bytes) -> Any:
+    try:
+        return json.loads(content)
+    except ValueError:
+        return None
