@@ -4,7 +4,7 @@
 
 Through two switchovers, a deployment with a new event type and a reset, each request must read its own write or get
 the status 503, and the totals must end exact. Each directory has the executables `serve` and `serve-next`. The next
-release has the filter version 2, and counts the event Refunded as a deposit. Needs bench/ on PYTHONPATH.
+release has the filter version 9, and counts the event Refunded as a deposit. Needs bench/ on PYTHONPATH.
 """
 
 import itertools
@@ -64,7 +64,8 @@ class Deployment:
         oldest.process.wait(timeout=120)
 
     def has_stored_next_version(self) -> bool:
-        return self._postgres.query("SELECT token FROM sierradb_read_models", self.name).endswith(".2")
+        query = "SELECT token FROM sierradb_read_models WHERE name = 'balances'"
+        return self._postgres.query(query, self.name).endswith(".9")
 
     def reset(self) -> None:
         self._reset_ended_at = float("inf")
