@@ -74,7 +74,7 @@
   roles: {reader: untyped}
   steps:
     - reader.fold: {stream: RUN-a, snapshots: {every: 2, version: 1}}
-      expect: {error: ANY, mentions: ame}
+      expect: {error: ANY, mentions: name}
 
 - name: an erasure includes the snapshots
   roles: {reader: untyped, eraser: all}

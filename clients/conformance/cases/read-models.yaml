@@ -88,7 +88,9 @@
     - first.append: {stream: RUN-a, events: [{name: Paid, data: {value: a}}, {name: Added, data: {value: b}}]}
     - first.project: &old {<<: *model, filterVersion: 1}
     - second.project: &new {<<: *model, names: [Added, Paid], filterVersion: 2}
-      expect: {error: MissedEvents, mentions: Paid}
+      expect: {error: MissedEvents, mentions: Paid.*reset}
+    - second.project: {<<: *new, allowExpired: true}
+      expect: {error: MissedEvents}
     - first.append: {stream: RUN-a, values: [c]}
     - first.project: *old
     - database.values: entries
@@ -119,6 +121,17 @@
     - first.append: {stream: RUN-a, events: [{name: Paid, data: {value: b}}]}
     - second.project: *new
     - first.project: *new
+    - database.values: entries
+      expect: {values: [a, b]}
+
+- name: a prefix without earlier events needs no reset
+  roles: *takeover
+  steps:
+    - *create
+    - first.append: {stream: RUN-a, values: [a]}
+    - first.project: {<<: *old, prefixes: [RUN-a]}
+    - first.append: {stream: RUN-b, values: [b]}
+    - second.project: *new
     - database.values: entries
       expect: {values: [a, b]}
 

@@ -25,9 +25,9 @@
 - name: a request without events or a result has a receipt
   roles: {first: all, second: all}
   steps:
-    - first.execute: {key: request:TAG:1, fingerprint: a}
+    - first.execute: {key: request:TAG:1, fingerprint: ""}
       expect: {result: null, versions: {}, repeated: false}
-    - second.execute: {key: request:TAG:1, fingerprint: a, result: other}
+    - second.execute: {key: request:TAG:1, fingerprint: "", result: other}
       expect: {result: null, versions: {}, repeated: true}
 
 - name: a reused key fails
@@ -43,7 +43,7 @@
   roles: {writer: untyped}
   steps:
     - writer.execute: {key: request:TAG:1, append: [{stream: RUN-a:TAG, values: [a]}]}
-      expect: {error: ANY, mentions: ingerprint}
+      expect: {error: ANY, mentions: fingerprint}
     - store.scan: {stream: RUN-a:TAG}
       expect: {values: []}
 
@@ -65,13 +65,16 @@
     - store.scan: {stream: RUN-a:TAG}
       expect: {values: [a]}
 
-- name: a request with a deleted receipt runs again
+- name: a request with a deleted or trimmed receipt runs again
   roles: {first: all, second: all}
   steps:
     - first.execute: &deleted {key: request:TAG:1, fingerprint: a, append: [{stream: RUN-a:TAG, values: [a]}]}
     - store.command: [ETRIM, request:TAG:1, ALL, FORCE]
     - second.execute: *deleted
       expect: {versions: {RUN-a:TAG: 1}, repeated: false}
+    - store.command: [ETRIM, request:TAG:1, KEEP, 0, FORCE]
+    - first.execute: *deleted
+      expect: {versions: {RUN-a:TAG: 2}, repeated: false}
 
 - name: a key cannot name a stream with other events
   roles: {writer: all}

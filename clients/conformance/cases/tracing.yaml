@@ -22,6 +22,13 @@
     - store.scan: {stream: RUN-a}
       expect: {events: [{metadata: {<<: *parent, correlation_id: 4bf92f3577b34da6a3ce929d0e0e4736}}]}
 
+- name: an event's own traceparent gets no tracestate of another trace
+  roles: {writer: untyped}
+  steps:
+    - writer.append: {stream: RUN-a, events: [{name: Added, metadata: {traceparent: own}}], trace: *trace}
+    - store.scan: {stream: RUN-a}
+      expect: {events: [{metadata: {traceparent: own, correlation_id: 4bf92f3577b34da6a3ce929d0e0e4736}}]}
+
 - name: a worker starts one span for each event, with a link to the append
   roles: {writer: all, worker: untyped}
   steps:

@@ -4,7 +4,7 @@
     - writer.append: {stream: RUN-a, values: [a, b, c]}
     - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
     - reader.read: {stream: RUN-a}
-      expect: {error: Trimmed}
+      expect: {error: Trimmed, mentions: allow_?trimmed|ReadRemaining}
     - reader.read: {stream: RUN-a, allowTrimmed: true}
       expect: {values: [c]}
 
@@ -17,6 +17,8 @@
       expect: {values: [c, d]}
     - reader.read: {stream: RUN-a, after: 0}
       expect: {error: Trimmed}
+    - reader.read: {stream: RUN-a, after: 9}
+      expect: {values: []}
     - reader.read: {stream: RUN-a, last: 2}
       expect: {values: [c, d]}
     - reader.read: {stream: RUN-a, last: 3}
@@ -44,6 +46,16 @@
       expect: {values: [c]}
     - reader.fold: {stream: RUN-a}
       expect: {state: [c]}
+
+- name: a read fails after a version inside the deleted events
+  roles: {reader: all}
+  steps:
+    - reader.append: {stream: RUN-a, values: [a, b, c]}
+    - store.command: [ETRIM, RUN-a, ALL, FORCE]
+    - reader.read: {stream: RUN-a, after: 1}
+      expect: {error: Trimmed}
+    - reader.read: {stream: RUN-a, after: 2}
+      expect: {values: []}
 
 - name: a fold fails at trimmed events, unless the application allows them
   roles: {writer: all, reader: all}

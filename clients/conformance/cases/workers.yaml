@@ -40,7 +40,7 @@
     - first.work: *work
       expect: {error: Expired, mentions: RUN-deleted, values: [a]}
     - second.work: *work
-      expect: {error: Expired, values: []}
+      expect: {error: Expired, mentions: allow_?expired, values: []}
     - second.work: {<<: *work, allowExpired: true}
       expect: {values: [b]}
 
@@ -90,3 +90,13 @@
     - handler.append: {stream: RUN-a:TAG, values: [b]}
     - worker.work: *unnamed
       expect: {events: [{name: Added}, {name: Added}, {name: Added}]}
+
+- name: a worker without names receives erased events, and events that only resemble snapshots
+  roles: {worker: untyped}
+  steps:
+    - worker.append: {stream: RUN-erased:TAG, values: [x]}
+    - worker.append: {stream: RUN-a:TAG, events: [{name: Snapshot}]}
+    - worker.append: {stream: RUN-a:TAG~, values: [b]}
+    - worker.erase: {stream: RUN-erased:TAG}
+    - worker.work: *unnamed
+      expect: {values: [$erased, Snapshot, b]}

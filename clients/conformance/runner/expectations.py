@@ -1,6 +1,7 @@
 """Compares the result of a step with the case's expectation."""
 
 import json
+import re
 from typing import Any
 
 # The items of these lists may have more fields than the case states.
@@ -19,7 +20,7 @@ def _matches(field: str, wanted: Any, result: dict[str, Any]) -> bool:
     if field == "error":
         return "error" in result if wanted == "ANY" else result.get("error") == wanted
     if field == "mentions":
-        return wanted in result.get("message", "")
+        return re.search(wanted, result.get("message") or "", re.IGNORECASE) is not None
     if field not in result:
         return False
     if field in _RECORD_LISTS:

@@ -98,8 +98,8 @@ class Operations:
 
         def handle(event: Event) -> None:
             self.result["events"].append(describe(event))
-            if event.name != "Snapshot":
-                awaited.discard(event.data["value"])
+            if isinstance(event.data, dict):
+                awaited.discard(event.data.get("value"))
             if not awaited:
                 stop.set()
 
