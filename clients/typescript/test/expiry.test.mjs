@@ -67,21 +67,35 @@ test("the trim of snapshots, system streams and receipts never matters", async (
   }
 });
 
-test("only the skipped sequences count, also after the position has moved back", async () => {
+test("a page that skips only the first events of a trim lacks events", async () => {
+  const fields = { stream: "order-1", first_version: 0, last_version: 1 };
+  const trim = { ...expired("", [], 3, 50), name: "StreamTrimmed", ...fields };
+  assert.match(await detectorOf(["order-"], [trim])(1, 9), /order-1/);
+  assert.equal(await detectorOf(["order-"], [trim])(1, 60, [3, 50]), undefined);
+});
+
+test("a retention policy matters only up to the last event of an application", async () => {
+  const judge = (events_end) => detectorOf([], [{ ...expired("", [], 0, 20), events_end }]);
+  assert.equal(await judge(0)(1, 9), undefined);
+  assert.equal(await judge(5)(5, 9), undefined);
+  assert.match(await judge(5)(4, 9), /streams \*/);
+});
+
+test("passed and received sequences do not count, until the position moves back", async () => {
   const judge = detectorOf(["order-"], [expired("order-"), expired("request:", [], 0, 99)]);
-  assert.equal(await judge(1, 3), undefined);
+  assert.equal(await judge(1, 9, [3, 4]), undefined);
   assert.equal(await judge(3, 9, [3, 4]), undefined);
   assert.equal(await judge(5, 9), undefined);
   assert.match(await judge(3, 9, [3]), /order-\*/);
 });
 
-test("many tombstones are read once, and the nearest stay exact", async () => {
+test("many tombstones are read once", async () => {
   const judge = detectorOf(
-    [],
+    ["order-"],
     Array.from({ length: 2500 }, (_, i) => expired(`s${i}`, [], 10 + i, 10 + i)),
   );
   assert.equal(await judge(1, 10), undefined);
-  assert.match(await judge(10, 11), /s0\*/);
+  assert.equal(await judge(10, 11), undefined);
   assert.equal(judge.rowsRead, 2501);
 });
 

@@ -3,35 +3,36 @@ import type { Page } from "../feed.js";
 import { positionsOf } from "./token.js";
 import { scanTombstones, type Tombstone } from "./tombstones.js";
 
-/** The number of ranges that a partition keeps apart. The farther ones are merged. */
-const MAX_RANGES = 1000;
 /** System streams and receipts, whose expiry is never a gap. */
 const BOOKKEEPING = /^(\$|request:)/;
 
-/** A consumer misses events of `streams` if it skips a sequence of this inclusive range. */
+/** A consumer misses events of `streams` unless it receives each sequence of this range. */
 interface Expiry {
   first: number;
-  last: number;
+  end: number;
   streams: string;
 }
 
-/** What the tombstones of one partition say about the sequences from `position` on. */
-interface Evidence {
+/** No tombstone before the sequence `unread` matters to a consumer that has reached `position`. */
+interface Checked {
   position: number;
-  /** The sequence from which on tombstones are not yet read. */
   unread: number;
-  /** The last sequence at which an event of any stream has expired. */
+  /** The highest sequence that these tombstones expire, in any stream. */
   lastExpired: number;
-  ranges: Expiry[];
 }
+
+const UNCHECKED: Checked = { position: 0, unread: 0, lastExpired: -1 };
 
 /**
  * Decides whether a page with the flag `expired` lacks events of a consumer. The server omits
- * expired and filtered events alike, so the page's gaps are compared with the tombstones. A
+ * expired and filtered events alike, so the consumer's position is compared with the tombstones. A
  * tombstone has no event names, so only the stream prefix decides whether it matters.
+ *
+ * An expired event beyond the page also counts, because the page may have skipped earlier events of
+ * the same tombstone.
  */
 export class ExpiryDetector {
-  private readonly partitions = new Map<number, Evidence>();
+  private readonly partitions = new Map<number, Checked>();
   private readonly prefixes: readonly string[];
 
   /** Events before the time `start` do not matter. */
@@ -42,51 +43,35 @@ export class ExpiryDetector {
     this.prefixes = prefixes.length > 0 ? prefixes : [""];
   }
 
-  /** Describes the events that the page after a token lacks, if they can matter, and a remedy. */
+  /** Describes the events that are missing after a token, if they can matter, and a remedy. */
   async describeLoss(call: Call, token: string, page: Page): Promise<string | undefined> {
     const starts = positionsOf(token).map(Number);
     let isExplained = false;
     for (const [partition, end] of positionsOf(page.token).map(Number).entries()) {
       const start = starts[partition] ?? 0;
-      const events = page.events.filter((event) => event.partition === partition);
-      const isSkipped = (first: number, last: number) =>
-        events.filter(({ sequence }) => first <= sequence && sequence <= last).length <=
-        last - first;
-      if (!isSkipped(start, end - 1)) continue;
+      const received = sequencesIn(page, partition);
+      if (!lacksAny(received, start, end)) continue;
 
-      const { ranges, lastExpired } = await this.refresh(call, partition, start);
-      const missed = ranges.find(({ first, last }) =>
-        isSkipped(Math.max(first, start), Math.min(last, end - 1)),
-      );
-      if (missed) {
-        return `may need expired events of ${missed.streams}: exclude these streams with the filter's prefixes`;
+      let { unread, lastExpired } = this.checkedAt(partition, start);
+      for await (const tombstone of scanTombstones(call, partition, Math.max(start, unread))) {
+        const expiry = this.expiryOf(tombstone);
+        if (expiry && lacksAny(received, Math.max(expiry.first, start), expiry.end)) {
+          return `may need expired events of ${expiry.streams}: exclude these streams with the filter's prefixes`;
+        }
+        unread = Math.max(unread, tombstone.sequence + 1);
+        lastExpired = Math.max(lastExpired, lastExpiredBy(tombstone));
       }
+      this.partitions.set(partition, { position: end, unread, lastExpired });
       isExplained ||= lastExpired >= start;
     }
     if (isExplained) return undefined;
     return "may need events that are missing without a tombstone, and were perhaps lost: give the user permission to read the stream $erased";
   }
 
-  private async refresh(call: Call, partition: number, position: number): Promise<Evidence> {
-    // The position moves back if the database is restored.
-    const earlier = this.partitions.get(partition);
-    const known = earlier && earlier.position <= position ? earlier : undefined;
-    const evidence: Evidence = {
-      position,
-      unread: Math.max(position, known?.unread ?? 0),
-      lastExpired: known?.lastExpired ?? -1,
-      ranges: known?.ranges.filter(({ last }) => last >= position) ?? [],
-    };
-    for await (const tombstone of scanTombstones(call, partition, evidence.unread)) {
-      evidence.unread = Math.max(evidence.unread, tombstone.sequence + 1);
-      if (tombstone.name === "StreamErased") continue;
-      const lastSnapshot = (tombstone.snapshots_end ?? 0) - 1;
-      evidence.lastExpired = Math.max(evidence.lastExpired, tombstone.last_sequence, lastSnapshot);
-      const expiry = this.expiryOf(tombstone);
-      if (expiry && expiry.last >= position) addRange(evidence.ranges, expiry);
-    }
-    this.partitions.set(partition, evidence);
-    return evidence;
+  /** The position moves back if a page is repeated, or the database is restored. */
+  private checkedAt(partition: number, position: number): Checked {
+    const checked = this.partitions.get(partition);
+    return checked && checked.position <= position ? checked : UNCHECKED;
   }
 
   private expiryOf(tombstone: Tombstone): Expiry | undefined {
@@ -100,16 +85,29 @@ export class ExpiryDetector {
       const canBeGap = !stream.endsWith("~") && !BOOKKEEPING.test(stream);
       if (isSelected && canBeGap && first_version <= last_version) {
         // Other streams have events between the first and the last.
-        return { first: last, last, streams: `the stream ${stream}` };
+        return { first: last, end: last + 1, streams: `the stream ${stream}` };
       }
     } else if (tombstone.name === "PrefixExpired") {
-      const { prefix, except = [] } = tombstone;
+      const { prefix, except = [], events_end = Infinity } = tombstone;
       if (this.prefixes.some((selected) => overlaps(selected, prefix, except))) {
-        return { first, last, streams: `the streams ${prefix}*` };
+        return { first, end: Math.min(last + 1, events_end), streams: `the streams ${prefix}*` };
       }
     }
     return undefined;
   }
+}
+
+function sequencesIn({ events }: Page, partition: number): number[] {
+  const own = events.filter((event) => event.partition === partition);
+  return own.map(({ sequence }) => Number(sequence));
+}
+
+function lacksAny(received: readonly number[], first: number, end: number): boolean {
+  return received.filter((sequence) => first <= sequence && sequence < end).length < end - first;
+}
+
+function lastExpiredBy({ name, last_sequence, snapshots_end = 0 }: Tombstone): number {
+  return name === "StreamErased" ? -1 : Math.max(last_sequence, snapshots_end - 1);
 }
 
 function overlaps(selected: string, expired: string, exceptions: readonly string[]): boolean {
@@ -121,10 +119,4 @@ function overlaps(selected: string, expired: string, exceptions: readonly string
       (pattern) => pattern.endsWith("*") && selected.startsWith(pattern.slice(0, -1)),
     )
   );
-}
-
-function addRange(ranges: Expiry[], expiry: Expiry): void {
-  if (ranges.push(expiry) < 2 * MAX_RANGES) return;
-  const farthest = ranges.sort((a, b) => a.first - b.first).splice(MAX_RANGES);
-  ranges.push({ ...farthest[0], last: Math.max(...farthest.map(({ last }) => last)) });
 }

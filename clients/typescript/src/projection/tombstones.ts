@@ -19,7 +19,13 @@ export type Tombstone = {
 } & (
   | { name: "StreamErased" }
   | { name: "StreamTrimmed"; stream: string; first_version: number; last_version: number }
-  | { name: "PrefixExpired"; prefix: string; except?: string[] }
+  | {
+      name: "PrefixExpired";
+      prefix: string;
+      except?: string[];
+      /** The sequence after the last expired event that is neither a snapshot nor a receipt. */
+      events_end?: number;
+    }
 );
 
 /** Yields a partition's tombstones, from the newest back to the sequence `start`. */
@@ -28,12 +34,10 @@ export async function* scanTombstones(
   partition: number,
   start: number,
 ): AsyncGenerator<Tombstone> {
-  const options = ["PARTITION_KEY", partitionKeyOf(partition), ...SCAN_FIELDS];
   let newest = "+";
   // Usually, no tombstone is new.
   for (let count = 1; ; count = PAGE_SIZE) {
-    const command = ["ESCAN", TOMBSTONE_STREAM, newest, "-", "COUNT", `${count}`, ...options];
-    const rows = await readRows(call, command);
+    const rows = await readRows(call, scanCommand(partition, newest, count));
     for (const [, name, payload, , , time, , sequence] of rows) {
       if (sequence < start) return;
       yield { ...JSON.parse(String(payload)), name: String(name), time, sequence };
@@ -42,6 +46,22 @@ export async function* scanTombstones(
     if (oldestVersion === 0) return;
     newest = `${oldestVersion - 1}`;
   }
+}
+
+/** Returns false if the feed omits the tombstones, for lack of a permission. */
+export async function mayReadTombstones(call: Call): Promise<boolean> {
+  try {
+    await call.read([scanCommand(0, "+", 1)]);
+    return true;
+  } catch (error) {
+    if (!hasCode(error, "NOPERM")) throw error;
+    return !error.message.includes(TOMBSTONE_STREAM); // the user may lack only the command
+  }
+}
+
+function scanCommand(partition: number, newest: string, count: number): string[] {
+  const options = ["COUNT", `${count}`, "PARTITION_KEY", partitionKeyOf(partition)];
+  return ["ESCAN", TOMBSTONE_STREAM, newest, "-", ...options, ...SCAN_FIELDS];
 }
 
 /** Returns no rows to a user without the permission, which the error for an unexplained gap names. */
