@@ -31,6 +31,9 @@ export interface StreamState {
 /** A range of a stream, up to the version that the partition's leader has reported. */
 export interface History extends StreamState {
   readonly rows: readonly Row[];
+  /** Whether events of the range have expired. Without `after`, it begins after any deletion. */
+  readonly omitsEvents: boolean;
+  /** Also false if a deletion or a restore has removed the version `after`. */
   readonly isComplete: boolean;
 }
 
@@ -74,10 +77,12 @@ export async function readHistory(
     const exists = scan.oldest !== EMPTY && scan.oldest <= version;
     if (scan.version >= version && (position >= version || !exists)) {
       const remaining = exists ? between(rows, max(skipped + 1n, scan.oldest), version) : [];
-      const expectedCount = version - max(skipped, scan.begins - 1n);
+      const expectedCount = version - (after === EMPTY ? max(skipped, scan.begins - 1n) : skipped);
+      const omitsEvents = remaining.length < expectedCount;
       const isForeignVersion = after !== EMPTY && (after < scan.begins || after > version);
-      const isComplete = remaining.length >= expectedCount && !isForeignVersion;
-      return { version, exists, partitionKey: scan.partitionKey, rows: remaining, isComplete };
+      const isComplete = !omitsEvents && !isForeignVersion;
+      const { partitionKey } = scan;
+      return { version, exists, partitionKey, rows: remaining, omitsEvents, isComplete };
     }
     if (!scan.hasMore) await call.awaitReplica();
     scan = await scanAfter(call, stream, position);

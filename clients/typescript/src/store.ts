@@ -20,7 +20,7 @@ import { Projection, type ProjectOptions } from "./projection/projection.js";
 import { Reset, type ResetOptions } from "./projection/reset.js";
 import type { SqliteDatabase } from "./projection/sqlite-driver.js";
 import { waitForReadModel, type WaitOptions, type WaitTarget } from "./projection/wait.js";
-import { EMPTY, field } from "./protocol.js";
+import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
 import type { SnapshotContext } from "./snapshots.js";
@@ -146,8 +146,7 @@ export class Store<E extends NewEvent = NewEvent> {
     const id = toStreamId(stream);
     checkFlag("allowTrimmed", options.allowTrimmed);
     const history = await this.withCall(options, (call) => readHistory(call, id, options));
-    const isBeyondEnd = BigInt(options.after ?? EMPTY) > history.version;
-    if (!isBeyondEnd) checkComplete(id, history, options);
+    checkComplete(id, { isComplete: !history.omitsEvents }, options);
     return decodeEvents(history.rows, this.parser, id);
   }
 

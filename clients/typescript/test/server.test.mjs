@@ -123,6 +123,9 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await send("ETRIM", stream, "ALL");
     assert.deepEqual(await read(), []);
     await assert.rejects(read({ after: 1n }), TrimmedError);
+    assert.deepEqual(await read({ after: 2n }), []);
+    await fill(1);
+    assert.deepEqual(await read({ after: 2n }), [3]);
   });
 
   test("a deleted stream is empty, continues its versions, and outdates snapshots", async () => {
