@@ -4,8 +4,8 @@ import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
 import { Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
-import { row, setUp as setUpNode, until } from "./fake-node.mjs";
-import { optionsOf, send, setUp, trim, url } from "./read-model.mjs";
+import { inTurn, row, setUp as setUpNode, until } from "./fake-node.mjs";
+import { optionsOf, send, setUp, shorten, trim, url } from "./read-model.mjs";
 
 const ADDED = { name: "Added" };
 const EXPIRED = { name: "ExpiredError", message: /prefixes, or pass allowExpired: true/ };
@@ -146,4 +146,40 @@ test("a worker logs a gap on a node that lacks the option COMPLETE", async (t) =
     warnings.calls.map((call) => /skipped expired events/.test(call.arguments[0])),
     [true],
   );
+});
+
+describe("with a scripted node", { skip: sqlite.skip }, () => {
+  const filter = { names: ["Added"] };
+  const tables = ["orders"];
+
+  function openDatabase(t) {
+    const db = sqlite.create(t)();
+    db.exec("CREATE TABLE orders (id)");
+    return db;
+  }
+
+  test("onDeletion without prefixes needs the permission to read the tombstones", async (t) => {
+    const noStream = new Error("NOPERM this user may not read the stream $erased");
+    const { store } = await setUpNode(t, {
+      ESCAN: inTurn(noStream, new Error("NOPERM this user may not run ESCAN"), noStream),
+      EFEED: () => ({ events: [], token: "idle", caught_up: 1 }),
+    });
+    const options = { handler() {}, onDeletion() {}, filter, tables, untilCaughtUp: true };
+    const project = (more) => store.project("model", openDatabase(t), { ...options, ...more });
+    await assert.rejects(project(), {
+      name: "ProjectionError",
+      message: /read the stream \$erased/,
+    });
+    await project();
+    await project({ filter: { ...filter, prefixes: ["order-"] } });
+  });
+
+  test("reset times out while the feed makes no progress", async (t) => {
+    shorten(t, { resetMs: 1000 });
+    const { store, node } = await setUpNode(t, {});
+    await assert.rejects(store.reset("model", openDatabase(t), assert.fail, { filter, tables }), {
+      name: "RetryTimeoutError",
+    });
+    assert(node.received("EFEED").length < 30);
+  });
 });

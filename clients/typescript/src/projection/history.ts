@@ -1,9 +1,12 @@
 // Searches of the feed's history, before a filter changes or a read model is rebuilt.
+import { Call } from "../call.js";
 import { CompleteFeed } from "../complete-feed.js";
+import { RetryTimeoutError } from "../errors.js";
 import { type Event, formerNameOf, type NewEvent, READ_MODEL_FIELDS } from "../events.js";
 import type { Page, Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
-import { erased, missed } from "./messages.js";
+import { sleep } from "../signals.js";
+import { cannotReceiveDeletions, erased, missed } from "./messages.js";
 import {
   additionsOf,
   filterOf,
@@ -13,6 +16,9 @@ import {
   selectsStream,
 } from "./selection.js";
 import { positionsOf } from "./token.js";
+import { mayReadTombstones } from "./tombstones.js";
+
+const PAUSE_MS = 50;
 
 /** A read model that must not skip events, unless `allowExpired`. */
 export interface Reader {
@@ -37,6 +43,23 @@ export function checkNotErased(
   if (event) throw erased(name, event);
 }
 
+/** Without prefixes, the feed silently omits the tombstones for a user who may not read them. */
+export async function checkReceivesDeletions(
+  { poller, name }: Reader,
+  { prefixes, hasOnDeletion }: Selection,
+  stop: AbortSignal,
+): Promise<void> {
+  if (!hasOnDeletion || prefixes.length > 0) return;
+  const call = new Call(poller.channel, stop);
+  try {
+    if (!(await mayReadTombstones(call))) throw cannotReceiveDeletions(name);
+  } catch (error) {
+    if (!(error instanceof RetryTimeoutError)) throw error;
+  } finally {
+    call.end();
+  }
+}
+
 /** Reads the feed from the first event, without waiting for new events. */
 export class Scan {
   /** The position after the last page. */
@@ -56,11 +79,20 @@ export class Scan {
     this.words = [...filter, ...READ_MODEL_FIELDS];
   }
 
-  /** Returns undefined once the signal has aborted. */
+  /**
+   * Returns a page that advances or reaches the end, and waits while there is none, as during an
+   * election. Returns undefined once the signal has aborted.
+   */
   async next(signal: AbortSignal): Promise<Page | undefined> {
-    const page = await this.feed.pollAfter(this.token, this.words, signal);
-    if (page) this.token = page.token;
-    return page;
+    for (;;) {
+      const page = await this.feed.pollAfter(this.token, this.words, signal);
+      if (!page) return undefined;
+      if (page.caughtUp || page.token !== this.token) {
+        this.token = page.token;
+        return page;
+      }
+      await sleep(PAUSE_MS, signal);
+    }
   }
 }
 

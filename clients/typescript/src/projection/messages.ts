@@ -18,7 +18,7 @@ const HOW_TO_REBUILD =
 export function tableMissing(name: string, table: string): SierraError {
   return new ProjectionError(
     `PROJECTION the table ${table} of the read model ${name} does not exist: create the table, ` +
-      "or correct tables",
+      "or correct tables. As in SQL, a name with capitals needs double quotes",
   );
 }
 
@@ -96,7 +96,14 @@ export function missed(name: string, event: Event): SierraError {
 export function erased(name: string, event: Event): SierraError {
   return new ExpiredError(
     `EXPIRED the read model ${name} needs the erased event ${describeEvent(event)}: pass ` +
-      "onDeletion to project, or pass allowExpired: true",
+      "onDeletion to project and raise filterVersion, or pass allowExpired: true",
+  );
+}
+
+export function cannotReceiveDeletions(name: string): SierraError {
+  return new ProjectionError(
+    `PROJECTION the read model ${name} cannot receive deletions: let the user read the stream ` +
+      "$erased, or select streams by prefix",
   );
 }
 

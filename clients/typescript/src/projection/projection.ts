@@ -9,7 +9,7 @@ import { Backoff } from "./backoff.js";
 import { type Change, type Checkpoint, RetryableError } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
 import { CheckpointGuard } from "./guard.js";
-import { checkNotErased, feedOf, type Reader } from "./history.js";
+import { checkNotErased, checkReceivesDeletions, feedOf, type Reader } from "./history.js";
 import { limits } from "./limits.js";
 import { checkTables } from "./location.js";
 import * as messages from "./messages.js";
@@ -87,6 +87,7 @@ export class Projection<E extends NewEvent> {
     const unsubscribe = abortAfter(this.stop, limits.graceMs, this.cancel);
     const endReservation = this.checkpoint.reserveConnection();
     try {
+      await checkReceivesDeletions(this.reader, this.selection, this.stop);
       await this.applyPages();
     } finally {
       endReservation();
