@@ -131,7 +131,7 @@ class Checkpoint:
 
     async def _create(self, dialect: Dialect, version: int) -> None:
         if not await self.has_table(dialect):  # IF NOT EXISTS alone would need the permission to create tables
-            await dialect.session.execute(self.create_table)
+            await self._create_table(dialect)
         if await self.read(dialect) is not None:
             return
         insert = f"{self._insert(dialect)} ON CONFLICT DO NOTHING"
@@ -139,6 +139,17 @@ class Checkpoint:
             # A definition that has survived its token would make the tables' rows look like those of a reset.
             forget = f"UPDATE {self.table} SET token = '' WHERE name = {dialect.parameter(1)}"
             await dialect.session.execute(forget, self._definition_row)
+
+    async def _create_table(self, dialect: Dialect) -> None:
+        try:
+            await dialect.session.execute(self.create_table)
+        except Exception as error:
+            if not dialect.is_forbidden(error):
+                raise
+            raise ProjectionError(
+                f"PROJECTION the read model {self.name!r} needs the table {TABLE}, which the user may not create. "
+                f"Add this to your migrations: {self.create_table}"
+            ) from error
 
     def _insert(self, dialect: Dialect) -> str:
         return f"INSERT INTO {self.table} (name, token) VALUES ({dialect.parameter(1)}, {dialect.parameter(2)})"

@@ -84,6 +84,10 @@ class Dialect(ABC):
         """Returns whether another transaction has made a statement on the checkpoint table fail."""
         return False
 
+    def is_forbidden(self, error: BaseException) -> bool:
+        """Returns whether the user lacks a permission."""
+        return False
+
     def is_policy_failure(self, error: BaseException) -> bool:
         """Returns whether a policy of row-level security may have raised the error, for lack of a setting."""
         return False

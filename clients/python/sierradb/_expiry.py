@@ -121,6 +121,17 @@ class ExpiryDetector:
         )
 
 
+async def may_read_tombstones(call: Call) -> bool:
+    """Returns False if the feed omits the tombstones, for lack of a permission."""
+    try:
+        await call.send([_scan(0, "+", 1)])
+    except SierraError as error:
+        if error.code != "NOPERM":
+            raise
+        return TOMBSTONES not in str(error)  # the user may lack only the command
+    return True
+
+
 def _last_expired(tombstone: Event) -> int:
     if tombstone.name == "StreamErased":
         return -1

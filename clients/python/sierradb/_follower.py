@@ -94,5 +94,6 @@ class Follower:
             if row[-1] is not None and is_application_stream(event.stream) and needs(event.stream, row[-1].decode()):
                 raise ExpiredError(
                     f"EXPIRED {self._consumer} needs the erased event {row[-1].decode()}, version {event.version} of "
-                    f"{event.stream!r}: pass on_deletion to project, or pass allow_expired=True"
+                    f"{event.stream!r}: pass on_deletion to project and raise the filter's version, "
+                    "or pass allow_expired=True"
                 )

@@ -21,6 +21,7 @@ _MISSING = ("42P01", "3F000")  # the table or its schema
 # Read-only, idle for too long, shut down, disconnected. 08P01 can also be a statement with too few parameters.
 _UNUSABLE = ("25006", "25P03", "57P0", "080")
 _NO_SUCH_CURSOR = "34000"
+_FORBIDDEN = "42501"
 _POLICY_FAILURES = ("42704", "22", "P0")  # an unknown setting, an invalid value, or an exception of a function
 
 # OFFSET makes the subquery read the settings before the outer query changes them.
@@ -154,6 +155,9 @@ class PostgresDialect(Dialect):
 
     def is_contention(self, error: BaseException) -> bool:
         return self.session.sql_state(error) in (*_TEMPORARY, _CANCELED, *_CREATED_CONCURRENTLY)
+
+    def is_forbidden(self, error: BaseException) -> bool:
+        return self.session.sql_state(error) == _FORBIDDEN
 
     def is_policy_failure(self, error: BaseException) -> bool:
         return self.session.sql_state(error).startswith(_POLICY_FAILURES)

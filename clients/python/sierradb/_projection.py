@@ -2,20 +2,21 @@
 
 import math
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import ExitStack, asynccontextmanager
+from contextlib import ExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 
 from ._backoff import Backoff
-from ._call import log
+from ._call import Call, log
 from ._checkpoint import Stored, diverged, require_complete, require_name
 from ._checkpoint_opener import CheckpointOpener
 from ._database import Database
 from ._deadline import Deadline
 from ._definition import Definition, Selection
 from ._dialect import Dialect
-from ._errors import DivergedError, RetryTimeoutError, SierraError, SupersededError
+from ._errors import DivergedError, ProjectionError, RetryTimeoutError, SierraError, SupersededError
 from ._event_kinds import DELETIONS
 from ._events import ERASED
+from ._expiry import may_read_tombstones
 from ._feed import Filter, Page
 from ._follower import Follower
 from ._handler_watch import HandlerWatch
@@ -91,6 +92,7 @@ class Projection:
 
     async def run(self) -> None:
         async with self._pool.running_handlers(grace=0):
+            await self._require_deletions()
             self._database.reserve()
             try:
                 stored_version = await self._advance_until_superseded()
@@ -99,6 +101,17 @@ class Projection:
                 await self._database.close()
             if stored_version is not None:
                 await self._stand_by(stored_version)
+
+    async def _require_deletions(self) -> None:
+        """Without prefixes, the feed silently omits the tombstones for a user who may not read them."""
+        if self._options.on_deletion is None or self._selection.prefixes:
+            return
+        with suppress(RetryTimeoutError):  # the instance has stopped
+            if not await may_read_tombstones(Call(self._pool, self._until_stopped, is_consumer=True)):
+                raise ProjectionError(
+                    f"PROJECTION the read model {self._name!r} cannot receive deletions: "
+                    "let the user read the stream $erased, or select streams by prefix"
+                )
 
     async def _advance_until_superseded(self) -> int | None:
         """Returns the higher version that has superseded this instance, if any."""

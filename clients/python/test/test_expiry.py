@@ -10,7 +10,7 @@ from datetime import datetime, timezone
 import pytest
 from bookings import BOOKED, CREATE, TABLES, clear
 from fake_server import Error, page, row, scan
-from sierradb import DivergedError, ExpiredError, Filter, Store, TrimmedError
+from sierradb import DivergedError, ExpiredError, Filter, ProjectionError, Store, TrimmedError
 
 AT_SEQUENCE_9 = base64.urlsafe_b64encode(b"\x01hash\x01\x09hashcrc.").decode().rstrip("=")
 
@@ -29,11 +29,11 @@ def trim(stream):
     return tombstone("StreamTrimmed", {"stream": stream, "first_version": 0, "last_version": 1})
 
 
-def project(store, prefixes):
+def project(store, prefixes, **options):
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute(CREATE)
         selection = Filter(prefixes=prefixes, names=["Added"])
-        store.project("orders", db, print, selection, tables=TABLES, until_caught_up=True)
+        store.project("orders", db, print, selection, tables=TABLES, until_caught_up=True, **options)
 
 
 def follow(store, prefixes, **options):
@@ -89,6 +89,15 @@ def test_possibly_needed_events_stop_the_consumer(server, store, consume, prefix
     server.script("ESCAN", *scans)
     with pytest.raises(ExpiredError, match=message):
         consume(store, prefixes)
+
+
+def test_on_deletion_without_prefixes_needs_the_permission_to_read_the_tombstones(server, store):
+    no_stream = Error("NOPERM this user may not read the stream $erased")
+    server.script("ESCAN", no_stream, Error("NOPERM this user may not run ESCAN"), no_stream)
+    with pytest.raises(ProjectionError, match=r"let the user read the stream \$erased"):
+        project(store, [], on_deletion=print, allow_expired=True)
+    project(store, [], on_deletion=print, allow_expired=True)
+    project(store, ["order-"], on_deletion=print, allow_expired=True)
 
 
 def test_follower_can_accept_gaps(server, store):

@@ -224,6 +224,20 @@ def test_handler_may_switch_to_a_role_without_access_to_the_checkpoint(catch_up,
 
 
 @only_postgres
+def test_user_who_may_not_create_the_checkpoint_table_gets_its_statement(catch_up, role, open_db, db):
+    (schema,) = run_sql(open_db, "SELECT current_schema()")
+    run_sql(open_db, f"REVOKE CREATE ON SCHEMA {schema} FROM {role}")
+    db.execute(f"SET ROLE {role}")
+    db.commit()
+    with pytest.raises(ProjectionError, match="may not create") as raised:
+        catch_up(db, pytest.fail)
+    run_sql(open_db, str(raised.value).partition("migrations: ")[2])
+    run_sql(open_db, f"GRANT SELECT, INSERT, UPDATE ON sierradb_read_models TO {role}")
+    catch_up(db, insert)
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
 def test_row_security_may_depend_on_the_handler(catch_up, book, role, open_db, db):
     def handle(db, event):
         db.execute("SET LOCAL app.tenant = 1")
