@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Reads a subscription's events on one connection by polling the server's feed ({@code EFEED}),
@@ -74,8 +75,9 @@ final class FeedReader {
      * Delivers one page.
      *
      * @param onAccepted runs before the delivery
+     * @param isClosed ends the delivery before the next event
      */
-    void read(Runnable onAccepted) throws IOException {
+    void read(Runnable onAccepted, BooleanSupplier isClosed) throws IOException {
         link.send(command());
         RespReader in = link.server().reader();
         if (in.peek() == '-') {
@@ -87,7 +89,7 @@ final class FeedReader {
         }
         isFirstPage = false;
         onAccepted.run();
-        readPage(in);
+        readPage(in, isClosed);
         List<Object> probe = stalls.nextProbe();
         if (probe != null) {
             stalls.onReply(link.requireSuccess(link.server().call(probe.toArray())));
@@ -116,7 +118,7 @@ final class FeedReader {
     }
 
     /** Reads the whole page before delivering it, so that a slow handler holds no server memory. */
-    private void readPage(RespReader in) throws IOException {
+    private void readPage(RespReader in, BooleanSupplier isClosed) throws IOException {
         List<StoredEvent> events = List.of();
         String text = "";
         boolean hasExpired = false;
@@ -142,6 +144,9 @@ final class FeedReader {
         }
         cursor.mayOmitExpired = hasExpired;
         for (StoredEvent event : events) {
+            if (isClosed.getAsBoolean()) {
+                return;
+            }
             cursor.deliver(event);
         }
         if (!events.isEmpty()) {

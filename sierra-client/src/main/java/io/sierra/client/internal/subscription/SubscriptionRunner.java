@@ -275,7 +275,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     private void readFeed(FeedReader feed, Socket socket) throws IOException {
         while (!isClosed()) {
-            feed.read(this::onConnected);
+            feed.read(this::onConnected, this::isClosed);
             readTimeout.onData(socket);
         }
     }
