@@ -618,7 +618,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             }
             queues.forEach(this::forget);
             try {
-                registration.end(view.selections());
+                registration.end();
                 assignor.end();
             } catch (Exception e) {
                 LOG.log(

@@ -42,6 +42,9 @@ public final class SelectionRegistrar {
     private final MissedEvents policy;
     private final boolean startsFromNow;
 
+    /** True if the store may have {@link #own} as an unchecked selection. */
+    private boolean mayBeUnchecked;
+
     public SelectionRegistrar(
             ClientContext context,
             CheckpointStore store,
@@ -81,6 +84,7 @@ public final class SelectionRegistrar {
     SelectionRegistry renew() throws Exception {
         while (true) {
             SelectionRegistry present = store.transact(CheckpointStore.Operations::selections);
+            mayBeUnchecked = !present.allows(own);
             if (present.allows(own) || present.unchecked().contains(own)) {
                 return present;
             }
@@ -141,9 +145,12 @@ public final class SelectionRegistrar {
     }
 
     /** Withdraws a still unchecked selection, so that older application versions can continue. */
-    void end(SelectionRegistry present) throws Exception {
-        if (present.unchecked().contains(own)) {
-            var unused = replace(present, present.withoutUnchecked(own), List.of());
+    void end() throws Exception {
+        while (mayBeUnchecked) {
+            SelectionRegistry present = store.transact(CheckpointStore.Operations::selections);
+            mayBeUnchecked =
+                    present.unchecked().contains(own)
+                            && !replace(present, present.withoutUnchecked(own), List.of());
         }
     }
 
