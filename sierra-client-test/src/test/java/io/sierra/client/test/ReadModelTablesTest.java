@@ -247,12 +247,63 @@ class ReadModelTablesTest {
     }
 
     @Test
-    void secondSchema_cannotUseOrRewindTheCheckpoints() throws SQLException {
+    void releaseThatLacksATable_doesNotBlockTheEarlierRelease() throws SQLException {
+        Processor<OrderFixture.Event> earlier = unpaid.only(OrderFixture.Placed.class);
+        runPast(earlier, List.of(append("order-1", PLACED)));
+
+        assertStops(start(unpaid.tables("unpaid", "payments")), "does not exist");
+
+        append("order-1", PAID);
+        runPast(earlier, List.of(append("order-2", PLACED)));
+        assertThat(rows()).containsExactly("order-1", "order-2");
+    }
+
+    private void createTenant() throws SQLException {
         run(
                 "DROP SCHEMA IF EXISTS tenant"
                         + (kind.equals("H2") || kind.equals("PostgreSQL") ? " CASCADE" : ""));
         run("CREATE SCHEMA tenant");
         run("CREATE TABLE tenant.unpaid (stream VARCHAR(64))");
+    }
+
+    @Test
+    void droppedTable_isNotReplacedByTheNextOnTheSearchPath() throws SQLException {
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
+        createTenant();
+        run("INSERT INTO unpaid VALUES ('of another tenant')");
+        Subscription running =
+                unpaid.intoSql(
+                        FaultyDatabase.initialized(database, "SET search_path = tenant, public"),
+                        ReadModelTablesTest::apply);
+        assertThat(running.awaitPast(append("order-1", PLACED), TIMEOUT)).isTrue();
+
+        run("DROP TABLE tenant.unpaid");
+
+        assertThat(running.awaitPast(append("order-2", PLACED), TIMEOUT)).isFalse();
+        assertStops(running, "belong to tables in");
+        assertThat(rows()).containsExactly("of another tenant");
+    }
+
+    @Test
+    void checkpointsWithoutDefinition_areNotAdoptedByEmptyTablesOfAnotherSchema()
+            throws SQLException {
+        createTenant();
+        Appended placed = append("order-1", PLACED);
+        runPast(unpaid, List.of(placed));
+        run("DELETE FROM sierra_selections WHERE processor = 'unpaid-1#tables'");
+        Processor<OrderFixture.Event> other = unpaid.tables("tenant.unpaid");
+
+        Subscription running = start(other);
+        assertThat(running.awaitPast(placed, TIMEOUT)).isFalse();
+        assertStops(running, "may belong to another schema");
+
+        run("INSERT INTO tenant.unpaid VALUES ('order-1')");
+        runPast(other, List.of(placed));
+    }
+
+    @Test
+    void secondSchema_cannotUseOrRewindTheCheckpoints() throws SQLException {
+        createTenant();
         runPast(unpaid, List.of(append("order-1", PLACED)));
         Processor<OrderFixture.Event> other = unpaid.tables("tenant.unpaid");
 

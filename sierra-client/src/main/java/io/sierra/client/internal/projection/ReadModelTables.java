@@ -61,6 +61,9 @@ public final class ReadModelTables {
         var unused = changes.lockSelections();
         Optional<ReadModelDefinition> definition = verify(changes, tables);
         if (definition.isPresent()) {
+            if (changes.note(ReadModelDefinition.NOTE).isEmpty()) {
+                requireAdoptable(tables, definition.get(), changes);
+            }
             if (!startsFromNow || !changes.positions().isEmpty()) {
                 createCheckpoints(changes);
             }
@@ -88,13 +91,30 @@ public final class ReadModelTables {
                             .formatted(processor, withRows.get()));
         }
         Optional<String> lost = seen.lostTable();
-        if (lost.isPresent() && positions.values().stream().anyMatch(position -> position > 0)) {
+        if (lost.isPresent() && hasProgress(positions)) {
             throw new ProjectionException(
                     "table %s is empty or no longer listed, but had rows when %s last committed. Restore the rows, or replay all events with rebuild(...)"
                             .formatted(lost.get(), processor));
         }
         boolean isUpToDate = !isFirstStart && hasAllCheckpoints && lost.isEmpty();
         return isUpToDate ? Optional.empty() : Optional.of(seen.current());
+    }
+
+    private static boolean hasProgress(Map<Integer, Long> positions) {
+        return positions.values().stream().anyMatch(position -> position > 0);
+    }
+
+    /** Checkpoints without a definition do not tell for which schema they have passed events. */
+    private void requireAdoptable(
+            ResolvedTables tables, ReadModelDefinition current, SqlOperations changes)
+            throws SQLException {
+        boolean areEmpty = current.filled().isEmpty() && tables.secured().isEmpty();
+        boolean areElsewhere = !tables.schema().isEmpty();
+        if (areEmpty && areElsewhere && !startsFromNow && hasProgress(changes.positions())) {
+            throw new ProjectionException(
+                    "the tables of %s in schema %s are empty, and its checkpoints may belong to another schema. Give each schema its own processor name. If the checkpoints belong to these tables, call rebuild(...)"
+                            .formatted(processor, tables.schema()));
+        }
     }
 
     private void requireOwner(Observation seen) {

@@ -49,8 +49,10 @@ record ResolvedTables(String schema, List<TableName> plain, List<TableName> secu
         List<TableName> plain = new ArrayList<>();
         List<TableName> secured = new ArrayList<>();
         for (TableName table : tables) {
-            schemas.add(schemaOf(table, changes));
-            (changes.dialect().hidesRows(changes.connection(), table) ? secured : plain).add(table);
+            String schema = schemaOf(table, changes);
+            schemas.add(schema);
+            boolean isSecured = changes.dialect().hidesRows(changes.connection(), table);
+            (isSecured ? secured : plain).add(changes.dialect().pin(table, schema));
         }
         if (schemas.size() > 1) {
             throw new ProjectionException(

@@ -53,6 +53,11 @@ public enum SqlDialect {
         }
 
         @Override
+        public TableName pin(TableName table, String schema) {
+            return table.schema() == null ? table.in(schema) : table;
+        }
+
+        @Override
         public boolean hidesRows(Connection connection, TableName table) throws SQLException {
             String sql = "SELECT pg_catalog.row_security_active(CAST(? AS text))";
             return SqlDatabase.query(connection, row -> row.getBoolean(1), sql, table.sql()).get(0);
@@ -152,6 +157,16 @@ public enum SqlDialect {
         execute(connection, "SELECT 1 FROM %s WHERE 1 = 0".formatted(table.sql()));
         String qualifier = table.schema();
         return (qualifier == null ? schema(connection) : qualifier).toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Returns a name that does not lead to another schema on the search path once the table is
+     * dropped.
+     *
+     * @param schema the result of {@link #schemaOf}
+     */
+    public TableName pin(TableName table, String schema) {
+        return table;
     }
 
     /** Returns true if row-level security decides which rows of a table the connection sees. */

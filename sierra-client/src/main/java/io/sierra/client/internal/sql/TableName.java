@@ -31,6 +31,11 @@ public record TableName(String sql, @Nullable String schema, String table) {
                 sql, schema == null ? null : normalize(schema), normalize(parts.group(2)));
     }
 
+    /** Qualifies an unqualified name with a schema, which is written as in SQL. */
+    TableName in(String qualifier) {
+        return new TableName(qualifier + "." + sql, normalize(qualifier), table);
+    }
+
     private static String normalize(String identifier) {
         return identifier.startsWith("\"") || identifier.startsWith("`")
                 ? identifier.substring(1, identifier.length() - 1)
