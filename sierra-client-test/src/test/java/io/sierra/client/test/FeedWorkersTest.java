@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Appended;
+import io.sierra.client.Execution;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Recorded;
+import io.sierra.client.RequestKey;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
@@ -24,6 +26,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,6 +85,31 @@ class FeedWorkersTest {
         finish(workers.forEach(this::receive), pay("order-2{a}", "second"));
 
         assertThat(received).containsExactly("first", "second");
+    }
+
+    @Test
+    void awaitPast_repeatedRequest_waitsForItsEvents() {
+        Supplier<Execution<String>> request =
+                () ->
+                        orders.execute(
+                                RequestKey.of("request:{a}", "pay"),
+                                String.class,
+                                transaction -> {
+                                    transaction.append("order-{a}", new Paid("p"));
+                                    transaction.append(
+                                            "order-{a}", new Placed("c", BigDecimal.ONE, "EUR"));
+                                    return "paid";
+                                });
+        assertThat(request.get().repeated()).isFalse();
+        Execution<String> repeated = request.get();
+        CountDownLatch mayReturn = new CountDownLatch(1);
+        Subscription running = workers.forEach(_ -> mayReturn.await());
+
+        boolean isPastEarly = running.awaitPast(repeated, Duration.ofMillis(100));
+        mayReturn.countDown();
+
+        assertThat(isPastEarly).isFalse();
+        assertThat(running.awaitPast(repeated, TIMEOUT)).isTrue();
     }
 
     @Test

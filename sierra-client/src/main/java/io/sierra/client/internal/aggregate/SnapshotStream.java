@@ -208,8 +208,6 @@ final class SnapshotStream {
     }
 
     private @Nullable StoredEvent at(long version) {
-        StoredEvent event =
-                new EventLookup(dispatcher).firstFrom(ScanTarget.ofStream(id, key), version);
-        return event != null && event.version() == version ? event : null;
+        return new EventLookup(dispatcher).at(ScanTarget.ofStream(id, key), version);
     }
 }

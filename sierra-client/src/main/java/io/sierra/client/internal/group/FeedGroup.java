@@ -5,7 +5,9 @@ import io.sierra.client.RefusedException;
 import io.sierra.client.SierraException;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.group.FeedPage.StreamKey;
+import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -16,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -182,15 +183,29 @@ final class FeedGroup implements ConsumerGroup {
         if (last >= appended.lastVersion()) {
             return true;
         }
-        for (int i = appended.ids().size() - 1; i >= 0; i--) {
-            Optional<StoredEvent> event =
-                    new EventLookup(context.dispatcher()).find(appended.ids().get(i));
-            if (event.isPresent()
-                    && event.get().stream().equals(appended.stream())
-                    && settings.selects(event.get().name())) {
-                return last >= event.get().version();
+        StoredEvent selected = lastSelectedOf(appended);
+        return selected == null || last >= selected.version();
+    }
+
+    /**
+     * Returns the last selected event that an append has added to its stream, or null. A repeated
+     * request knows only the id of its receipt, but its events have one timestamp.
+     */
+    private @Nullable StoredEvent lastSelectedOf(Appended appended) {
+        EventLookup lookup = new EventLookup(context.dispatcher());
+        ScanTarget log =
+                ScanTarget.ofStream(appended.stream(), AppendRequest.keyOf(appended.stream()));
+        StoredEvent last = lookup.at(log, appended.lastVersion());
+        StoredEvent event = last;
+        while (last != null
+                && event != null
+                && (event.timestampMillis() == last.timestampMillis()
+                        || appended.ids().contains(event.id()))) {
+            if (settings.selects(event.name())) {
+                return event;
             }
+            event = event.version() == 0 ? null : lookup.at(log, event.version() - 1);
         }
-        return true;
+        return null;
     }
 }

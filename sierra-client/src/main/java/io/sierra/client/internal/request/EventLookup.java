@@ -94,6 +94,12 @@ public final class EventLookup {
         return events.isEmpty() ? null : events.get(0);
     }
 
+    /** Returns the event at a version or sequence, even an erased one, or null. */
+    public @Nullable StoredEvent at(ScanTarget log, long number) {
+        StoredEvent event = firstFrom(log, number);
+        return event != null && log.numberOf(event) == number ? event : null;
+    }
+
     private CompletableFuture<Page> startScan(List<Object> words, int scope) {
         return dispatcher.start(
                 mayScanLocally
