@@ -79,14 +79,13 @@ final class DecisionRetries {
         if (!reads.isConsistent()) {
             requireCurrent(reads);
         }
-        transaction.requireUnchanged(reads);
         for (String stream : transaction.eventCounts().keySet()) {
             if (reads.versions().containsKey(stream) && awaitTurnIfContended(stream)) {
                 throw new RestartException(); // the calls ahead have changed the stream
             }
         }
         try {
-            return transaction.commitDecision();
+            return transaction.commitIfUnchanged(reads);
         } catch (ConflictException e) {
             if (isExhaustedAfter(retryNanos)) {
                 throw e;

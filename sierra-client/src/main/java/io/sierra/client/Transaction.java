@@ -35,9 +35,6 @@ public final class Transaction<E> {
     /** True if the caller chose the event ids, so an earlier call may have stored the events. */
     private boolean mayBeRetry;
 
-    /** True if a decision has read the events of the only stream that it appends to. */
-    private boolean updatesOneStream;
-
     private @Nullable AppendRequest append;
     private @Nullable PartitionKey key;
     private String firstStream = "";
@@ -214,26 +211,25 @@ public final class Transaction<E> {
                 || (append != null && append.deadlineStreams().contains(stream));
     }
 
-    /** Makes the commit fail if a stream has changed or was deleted since a decision read it. */
-    void requireUnchanged(ReadSet reads) {
-        Set<String> existing = reads.existing();
-        updatesOneStream =
-                reads.versions().size() == 1
-                        && existing.size() == 1
-                        && existing.equals(eventCounts().keySet());
+    /**
+     * Commits unless a stream has changed or was deleted since a decision read it.
+     *
+     * @return the position of the last event; empty if there are only deadlines
+     */
+    Optional<Appended> commitIfUnchanged(ReadSet reads) {
         reads.versions().forEach((stream, version) -> appendTo(stream).expect(stream, version));
-        if (!updatesOneStream) {
-            existing.forEach(stream -> check(stream, ExpectedVersion.exists()));
+        Set<String> existing = reads.existing();
+        if (reads.versions().size() == 1
+                && existing.size() == 1
+                && existing.equals(eventCounts().keySet())) {
+            return Optional.of(commitIfExists(() -> {}));
         }
-    }
-
-    /** Commits after {@link #requireUnchanged}. Returns no position if there are no events. */
-    Optional<Appended> commitDecision() {
+        existing.forEach(stream -> check(stream, ExpectedVersion.exists()));
         if (append != null && append.writes().isEmpty()) {
             var unused = store(append);
             return Optional.empty();
         }
-        return Optional.of(updatesOneStream ? commitIfExists(() -> {}) : commit());
+        return Optional.of(commit());
     }
 
     /**
