@@ -5,7 +5,6 @@ import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingCommandSender;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
-import io.sierra.client.internal.projection.MissedExpiredEventDetector;
 import io.sierra.client.internal.request.CompactScanFormat;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.PartitionTrimCheck;
@@ -187,8 +186,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 range,
                 () -> range.partitionIn(key -> key.hash() % dispatcher.partitions()),
                 isBackwards,
-                earliest,
-                MissedExpiredEventDetector::expiresApplicationEvents);
+                earliest);
     }
 
     /** Fetches the next page (a full one if this page hid events), or returns null at the end. */

@@ -2,6 +2,7 @@ package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.resp.StoredEvent;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -15,7 +16,7 @@ import java.util.Map;
  * @param versions the last version that the decision appended to each stream
  */
 record Receipt(String result, Map<String, Long> versions) {
-    private static final String EVENT_NAME = "RequestCompleted";
+    private static final String EVENT_NAME = SystemEventClassifier.RECEIPT_NAME;
     private static final String FINGERPRINT = "fingerprint";
     private static final String RESULT = "result";
     private static final String VERSIONS = "versions";

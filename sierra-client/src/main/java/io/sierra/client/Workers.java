@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.group.ConsumerGroupSettings;
 import io.sierra.client.internal.group.GroupConsumerPool;
 import io.sierra.client.internal.request.AppendRequest;
@@ -7,7 +8,6 @@ import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.id.StreamId;
 import java.time.Duration;
 import java.util.List;
@@ -223,8 +223,7 @@ public final class Workers<E> {
     private List<byte[]> resultOf(StoredEvent stored, ResultHandler<E> handler) throws Exception {
         if (!types.isVisible(stored)
                 || !settings.selects(stored.name())
-                || (settings.usesFeed()
-                        && SnapshotStreams.isSnapshot(stored.stream(), stored.name()))) {
+                || (settings.usesFeed() && SystemEventClassifier.isSnapshot(stored))) {
             return List.of();
         }
         Recorded<E> event = types.read(stored);

@@ -18,26 +18,31 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
-import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which deleted events stop a consumer, and the order in which it receives the others. */
+/**
+ * Tests which deleted events stop a consumer, and the order in which it receives the others,
+ * against both the in-memory store and a server.
+ */
+@ParameterizedClass(name = "server: {0}")
+@ValueSource(booleans = {false, true})
 @IntegrationTest
-@ExtendWith(SimulatedClock.class)
 class ConsumerGapsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final OrderFixture.Event PLACED =
@@ -45,20 +50,27 @@ class ConsumerGapsTest {
     private static final OrderFixture.Event PAID = new OrderFixture.Paid("cash");
 
     private final DataSource database = TestDatabases.openH2();
-    private final SierraClient client = TestStore.open(/* nodes= */ null);
-    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
-    private final TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
-    private final Processor<OrderFixture.Event> projection =
-            orders.processor("orders", 1)
-                    .tables(TestDatabases.emptyTable(database))
-                    .retry(0, Duration.ZERO);
     private final List<Object> seen = new CopyOnWriteArrayList<>();
+    private final StoreUnderTest store;
+    private final SierraClient client;
+    private final TypedEvents<OrderFixture.Event> orders;
+    private final TypedEvents<RawEvent> raw;
+    private final Processor<OrderFixture.Event> projection;
 
-    ConsumerGapsTest() throws SQLException {}
+    ConsumerGapsTest(boolean isReal) throws IOException, SQLException {
+        store = new StoreUnderTest(isReal);
+        client = store.client;
+        orders = client.store(OrderFixture.TYPES);
+        raw = client.store(EventTypes.raw());
+        projection =
+                orders.processor("orders", 1)
+                        .tables(TestDatabases.emptyTable(database))
+                        .retry(0, Duration.ZERO);
+    }
 
     @AfterEach
-    void close() {
-        client.close();
+    void close() throws IOException {
+        store.close();
     }
 
     private Appended append(String stream, OrderFixture.Event event) {
@@ -120,6 +132,24 @@ class ConsumerGapsTest {
 
         runPast(follow(following.allowExpired()), last);
         assertThat(seen).containsExactly("order-{a}");
+    }
+
+    @Test
+    void follow_closedByItsHandler_omitsTheRestOfThePage() {
+        append("order-1", PLACED);
+        append("order-1", PAID);
+        CompletableFuture<Subscription> running = new CompletableFuture<>();
+        running.complete(
+                orders.follow()
+                        .start(stored -> {
+                            seen.add(stored.event());
+                            running.join().close();
+                        }));
+
+        running.join().join();
+
+        assertThat(seen).containsExactly(PLACED);
+        assertThat(running.join().positions().next()).containsValue(1L);
     }
 
     @Test
@@ -227,6 +257,37 @@ class ConsumerGapsTest {
                         new Deletion(Deletion.Kind.ERASED, "order-{a}1", 0, 1),
                         new Deletion(Deletion.Kind.TRIMMED, "order-{a}2", 0, 0),
                         "order-{a}3");
+    }
+
+    @Test
+    void onDeletion_receivesNoSnapshotsOrDeadlines() {
+        orders.decide(transaction -> {
+            transaction.append("order-{a}", PLACED);
+            transaction.later("order-{a}", Duration.ofDays(1), PAID);
+            return true;
+        });
+        appendRaw("order-{a}~", "Snapshot");
+        client.erase("order-{a}", CommandId.of("erase"));
+
+        runPast(
+                project(projection.onDeletion((_, deletion) -> seen.add(deletion))),
+                append("cart-{a}", PLACED));
+
+        assertThat(seen)
+                .containsExactly(new Deletion(Deletion.Kind.ERASED, "order-{a}", 0, 0), "cart-{a}");
+    }
+
+    @Test
+    void erasedEvent_underThePrefixOfReceipts_isNotOmitted() {
+        append("request:{a}", PLACED);
+        client.erase("request:{a}", CommandId.of("erase"));
+        Appended last = append("order-{a}", PLACED);
+
+        assertThatThrownBy(() -> projection.rebuild(database, _ -> fail("must not clear")))
+                .isInstanceOf(ExpiredEventsException.class);
+        runPast(project(projection.onDeletion((_, deletion) -> seen.add(deletion.stream()))), last);
+
+        assertThat(seen).containsExactly("request:{a}", "order-{a}");
     }
 
     @Test

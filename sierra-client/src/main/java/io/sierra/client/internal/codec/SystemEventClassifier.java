@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * use the same name.
  */
 public final class SystemEventClassifier {
+    /** The event name of a request's receipt. */
+    public static final String RECEIPT_NAME = "RequestCompleted";
+
     private static final String RECEIPT_PREFIX = "request:";
 
     private SystemEventClassifier() {}
@@ -22,14 +25,19 @@ public final class SystemEventClassifier {
         return stream.startsWith(RECEIPT_PREFIX);
     }
 
-    /**
-     * Returns false for system streams, snapshots and receipts, whose deletion leaves no gap in the
-     * application's events.
-     */
+    /** Returns false for system streams and snapshots. */
     public static boolean isApplicationStream(String stream) {
-        return !SystemStreamKind.isReserved(stream)
-                && !SnapshotStreams.isSnapshotStream(stream)
-                && !isReceiptStream(stream);
+        return !SystemStreamKind.isReserved(stream) && !SnapshotStreams.isSnapshotStream(stream);
+    }
+
+    /** Returns false for system streams, snapshots and receipts, whose expiry leaves no gap. */
+    public static boolean countsIfExpired(String stream) {
+        return isApplicationStream(stream) && !isReceiptStream(stream);
+    }
+
+    /** Returns true for a receipt under the prefix of receipts, even an erased one. */
+    public static boolean isReceipt(StoredEvent event) {
+        return isReceiptStream(event.stream()) && event.originalName().equals(RECEIPT_NAME);
     }
 
     /** Returns true for a snapshot, even an erased one. */

@@ -70,7 +70,8 @@ public enum DeletionPolicy {
         }
         String stream = deletionOf(event).stream();
         return selection.prefixes().match(stream)
-                && SystemEventClassifier.isApplicationStream(stream);
+                && SystemEventClassifier.isApplicationStream(stream)
+                && SystemStreamKind.of(stream) != SystemStreamKind.DEADLINE;
     }
 
     /** Decodes the tombstone of an erasure or a trim. */

@@ -1,21 +1,16 @@
 package io.sierra.client.internal.projection;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.client.internal.codec.SystemEventClassifier;
+import io.sierra.client.internal.request.ExpiryTombstone;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.protocol.id.SnapshotStreams;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +24,7 @@ public final class MissedExpiredEventDetector {
     private static final int MAX_AHEAD = 1_000;
 
     private final Tombstones tombstones;
-    private final StreamPrefixes prefixes;
+    private final Predicate<ExpiryTombstone> isSelected;
     private final boolean selectsSnapshotStreams;
 
     /** The expired ranges that the subscription has not reached, by their first sequence. */
@@ -69,8 +64,16 @@ public final class MissedExpiredEventDetector {
             StreamPrefixes prefixes,
             boolean selectsSnapshotStreams,
             long start) {
+        this(tombstones, expiry -> expiry.mayCover(prefixes), selectsSnapshotStreams, start);
+    }
+
+    MissedExpiredEventDetector(
+            Tombstones tombstones,
+            Predicate<ExpiryTombstone> isSelected,
+            boolean selectsSnapshotStreams,
+            long start) {
         this.tombstones = tombstones;
-        this.prefixes = prefixes;
+        this.isSelected = isSelected;
         this.selectsSnapshotStreams = selectsSnapshotStreams;
         this.unread = start;
     }
@@ -99,70 +102,19 @@ public final class MissedExpiredEventDetector {
     }
 
     private void read(StoredEvent tombstone, long position, NavigableMap<Long, Expiry> found) {
-        Map<String, String> fields = MetadataJsonCodec.read(new String(tombstone.payload(), UTF_8));
-        String stream = fields.getOrDefault("stream", "");
-        String streams = fields.getOrDefault("prefix", "");
-        long first = number(fields, "first_sequence");
-        long last = number(fields, "last_sequence");
-        long versions = number(fields, "last_version") - number(fields, "first_version") + 1;
-        Expiry expiry;
-        if (tombstone.name().equals("StreamTrimmed") && versions > 0 && isSelected(stream)) {
-            expiry = new Expiry(last, first >= position ? versions : 1, "stream " + stream);
-            first = last; // other streams have events in between
-        } else if (tombstone.name().equals("PrefixExpired")
-                && prefixes.each().stream()
-                        .anyMatch(prefix ->
-                                overlaps(prefix, streams, fields.getOrDefault("except", "")))) {
-            if (!selectsSnapshotStreams && fields.containsKey("events_end")) {
-                last = Math.min(last, number(fields, "events_end") - 1); // the range can be longer
-            }
-            expiry = new Expiry(last, 1, "streams " + streams + "*");
-        } else {
+        ExpiryTombstone expiry = ExpiryTombstone.of(tombstone, selectsSnapshotStreams);
+        if (expiry == null || !isSelected.test(expiry)) {
             return;
         }
+        long first = expiry.firstSequence();
+        long last = expiry.lastSequence();
         lastExpired = Math.max(lastExpired, last);
         if (last >= position) {
-            add(found, first, expiry);
+            long events = expiry.isTrim() && first >= position ? expiry.versions() : 1;
+            // Other streams have events between those of a trim, so only its last event counts.
+            long start = expiry.isTrim() ? last : first;
+            add(found, start, new Expiry(last, events, expiry.describeStreams()));
         }
-    }
-
-    /** Returns true if a tombstone is a gap for a reader of all streams. */
-    public static boolean expiresApplicationEvents(StoredEvent tombstone) {
-        NavigableMap<Long, Expiry> found = new TreeMap<>();
-        new MissedExpiredEventDetector((start, visitor) -> {}, StreamPrefixes.ALL, /* start= */ 0)
-                .read(tombstone, /* position= */ 0, found);
-        return !found.isEmpty();
-    }
-
-    private static long number(Map<String, String> fields, String name) {
-        return Long.parseLong(fields.getOrDefault(name, "-1"));
-    }
-
-    /**
-     * Returns true for a selected stream, except for system streams, snapshots and receipts, which
-     * are trimmed routinely. Deadline records expire only by prefix, so a trimmed stream with their
-     * prefix is an application's.
-     */
-    private boolean isSelected(String stream) {
-        return prefixes.match(stream)
-                && (SystemEventClassifier.isApplicationStream(stream)
-                        || (selectsSnapshotStreams && SnapshotStreams.isSnapshotStream(stream)));
-    }
-
-    /**
-     * Returns true if a retention policy may cover a selected stream other than a receipt's. No
-     * policy covers a stream that begins with {@code $}, and such a prefix in a tombstone removes
-     * only deadline records.
-     */
-    private static boolean overlaps(String prefix, String streams, String exceptions) {
-        return !streams.startsWith("$")
-                && !prefix.startsWith("$")
-                && !SystemEventClassifier.isReceiptStream(streams)
-                && !SystemEventClassifier.isReceiptStream(prefix)
-                && (streams.startsWith(prefix) || prefix.startsWith(streams))
-                && IntStream.rangeClosed(0, prefix.length())
-                        .noneMatch(length ->
-                                exceptions.contains("\"" + prefix.substring(0, length) + "*\""));
     }
 
     private static void add(NavigableMap<Long, Expiry> ranges, long first, Expiry expiry) {

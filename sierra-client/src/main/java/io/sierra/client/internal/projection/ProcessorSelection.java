@@ -42,6 +42,7 @@ public record ProcessorSelection(StreamPrefixes prefixes, Map<String, Integer> v
                 && prefixes.match(event.stream())
                 && selects(event.originalName())
                 && SystemEventClassifier.isApplicationStream(event.stream())
+                && !SystemEventClassifier.isReceipt(event)
                 && !SystemEventClassifier.isDeadline(event);
     }
 

@@ -2,13 +2,10 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.UnavailableException;
-import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.SystemEventClassifier;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.GapCheck;
-import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import java.io.IOException;
 import java.util.HashMap;
@@ -61,7 +58,7 @@ public final class SubscriptionGapCheck implements GapCheck {
     }
 
     private void requireRetained(String stream, long version, long batch) throws IOException {
-        if (batch == completeBatch || !SystemEventClassifier.isApplicationStream(stream)) {
+        if (batch == completeBatch || !SystemEventClassifier.countsIfExpired(stream)) {
             return;
         }
         long firstRetained;
@@ -79,31 +76,11 @@ public final class SubscriptionGapCheck implements GapCheck {
     }
 
     private MissedExpiredEventDetector detectorOf(int partition, long position) {
-        PartitionTombstones all =
-                new PartitionTombstones(
-                        lookup, partition, prefixes, policy::timeoutMillis, () -> true);
         return new MissedExpiredEventDetector(
-                (start, visitor) ->
-                        all.scan(
-                                start,
-                                tombstone -> {
-                                    if (isInRange(tombstone)) {
-                                        visitor.accept(tombstone);
-                                    }
-                                }),
-                prefixes,
+                new PartitionTombstones(
+                        lookup, partition, prefixes, policy::timeoutMillis, () -> true),
+                expiry -> expiry.mayCover(prefixes) && (range == null || expiry.mayCover(range)),
+                /* selectsSnapshotStreams= */ false,
                 position);
-    }
-
-    /** Returns false for a tombstone that covers only streams with other tags. */
-    private boolean isInRange(StoredEvent tombstone) {
-        if (range == null) {
-            return true;
-        }
-        Map<String, String> fields = MetadataJsonCodec.read(Utf8.of(tombstone.payload()));
-        String stream = fields.get("stream");
-        return stream == null
-                ? range.mayIncludePrefix(fields.getOrDefault("prefix", ""))
-                : range.includes(stream);
     }
 }

@@ -2,15 +2,11 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.RefusedException;
-import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,38 +20,31 @@ public final class PartitionTrimCheck implements TrimCheck {
     private final IntSupplier partition;
     private final boolean isBackwards;
     private final @Nullable Instant since;
-    private final Predicate<StoredEvent> isGap;
 
-    private final List<Gap> gaps = new ArrayList<>();
+    private final List<ExpiryTombstone> gaps = new ArrayList<>();
 
     /** The tombstones from this sequence to before {@link #readEnd} have been read. */
     private long readStart = Long.MAX_VALUE;
 
     private long readEnd;
 
-    /** An inclusive range of sequences in which events have expired. */
-    private record Gap(long first, long last, String streams) {}
-
     /**
      * Creates the check.
      *
      * @param partition returns the target's partition once the client has connected
      * @param since the earliest timestamp that the query selects
-     * @param isGap selects the tombstones that have expired events of the application
      */
     public PartitionTrimCheck(
             EventLookup lookup,
             ScanTarget target,
             IntSupplier partition,
             boolean isBackwards,
-            @Nullable Instant since,
-            Predicate<StoredEvent> isGap) {
+            @Nullable Instant since) {
         this.lookup = lookup;
         this.target = target;
         this.partition = partition;
         this.isBackwards = isBackwards;
         this.since = since;
-        this.isGap = isGap;
     }
 
     @Override
@@ -64,11 +53,11 @@ public final class PartitionTrimCheck implements TrimCheck {
         long low = isBackwards ? end : page.start();
         long high = isBackwards ? page.start() : end;
         readTombstones(low);
-        for (Gap gap : gaps) {
-            if (gap.first() <= high && gap.last() >= low) {
+        for (ExpiryTombstone gap : gaps) {
+            if (gap.firstSequence() <= high && gap.lastSequence() >= low) {
                 throw new ExpiredEventsException(
                         "events of %s have expired in partition %d: call allowTrimmed() to read the remaining events"
-                                .formatted(gap.streams(), partition.getAsInt()));
+                                .formatted(gap.describeStreams(), partition.getAsInt()));
             }
         }
     }
@@ -92,7 +81,7 @@ public final class PartitionTrimCheck implements TrimCheck {
             readEnd = readStart;
             gaps.clear();
         }
-        List<Gap> found = new ArrayList<>();
+        List<ExpiryTombstone> found = new ArrayList<>();
         long[] end = {readEnd};
         try {
             lookup.scanTombstones(
@@ -112,27 +101,12 @@ public final class PartitionTrimCheck implements TrimCheck {
         readEnd = end[0];
     }
 
-    private void addGap(StoredEvent tombstone, List<Gap> found) {
-        Map<String, String> fields = MetadataJsonCodec.read(Utf8.of(tombstone.payload()));
-        if (!isGap.test(tombstone) || isTooOld(fields.get("latest_time"))) {
-            return;
+    private void addGap(StoredEvent tombstone, List<ExpiryTombstone> found) {
+        ExpiryTombstone expiry = ExpiryTombstone.of(tombstone, /* countsSnapshots= */ false);
+        if (expiry != null
+                && expiry.mayCover(target)
+                && (since == null || !expiry.isBefore(since))) {
+            found.add(expiry);
         }
-        String stream = fields.get("stream");
-        String prefix = fields.getOrDefault("prefix", "");
-        boolean isIncluded =
-                stream == null ? target.mayIncludePrefix(prefix) : target.includes(stream);
-        if (isIncluded) {
-            found.add(
-                    new Gap(
-                            Long.parseLong(fields.getOrDefault("first_sequence", "0")),
-                            Long.parseLong(fields.getOrDefault("last_sequence", "-1")),
-                            stream == null ? "streams " + prefix + "*" : "stream " + stream));
-        }
-    }
-
-    private boolean isTooOld(@Nullable String latestMillis) {
-        return since != null
-                && latestMillis != null
-                && Instant.ofEpochMilli(Long.parseLong(latestMillis)).isBefore(since);
     }
 }

@@ -106,6 +106,7 @@ class MissedExpiredEventDetectorTest {
                 "{\"prefix\":\"\",\"first_sequence\":10,\"last_sequence\":20,\"events_end\":15}";
         assertThat(detector("", "PrefixExpired", json).skip(14, 15)).isNotNull();
         assertThat(detector("", "PrefixExpired", json).skip(15, 30)).isNull();
+        assertThat(detector("", "PrefixExpired", json.replace("15", "0")).skip(0, 30)).isNull();
     }
 
     @Test
