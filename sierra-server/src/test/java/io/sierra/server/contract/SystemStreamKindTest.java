@@ -199,7 +199,7 @@ class SystemStreamKindTest {
             var events =
                     java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
 
-            assertThat(events.readPartition(0))
+            assertThat(events.readPartition(0).allowTrimmed())
                     .extracting(Recorded::stream)
                     .containsExactly("capped");
         }
