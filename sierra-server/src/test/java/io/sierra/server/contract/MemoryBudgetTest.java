@@ -10,6 +10,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -203,13 +207,24 @@ class MemoryBudgetTest {
         fillBudgetWithUnreadReplies();
         assertServes();
 
+        // A client that waited for the others to read would count as stalled.
+        List<Callable<Integer>> readers = new ArrayList<>();
+        clients.forEach(client -> readers.add(() -> countRejectedScans(client)));
         int rejected = 0;
-        for (RespClient client : clients) {
-            for (int scan = 0; scan < SCANS; scan++) {
-                rejected += client.readFrame().equals(REJECTION) ? 1 : 0;
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            for (Future<Integer> reader : threads.invokeAll(readers)) {
+                rejected += reader.get();
             }
         }
         assertThat(rejected).isPositive();
+    }
+
+    private static int countRejectedScans(RespClient client) throws IOException {
+        int rejected = 0;
+        for (int scan = 0; scan < SCANS; scan++) {
+            rejected += client.readFrame().equals(REJECTION) ? 1 : 0;
+        }
+        return rejected;
     }
 
     @Test
