@@ -1,6 +1,6 @@
 """The rows that hold a read model's token and definition, independent of the driver."""
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from typing import NamedTuple
 
@@ -23,6 +23,7 @@ class Stored(NamedTuple):
 
     token: str
     definition: Definition | None
+    is_new: bool = False  # whether the current transaction has created the checkpoint
 
 
 def require_name(name: str) -> str:
@@ -78,10 +79,13 @@ class Checkpoint:
         first, second = map(dialect.parameter, (1, 2))
         select = f"SELECT name, token FROM {self.table} WHERE name IN ({first}, {second})"
         found = await dialect.session.query(select, self.name, self._definition_row)
-        rows = {as_text(name): as_text(token) for name, token in found}
-        if (token := rows.get(self.name)) is None:
-            return None
-        return Stored(token, Definition.parse(rows.get(self._definition_row), version_of(token)))
+        return _checkpoints_in(found).get(self.name)
+
+    async def may_share(self, dialect: Dialect, table: str) -> bool:
+        """Returns whether another read model of the schema records the table, or has yet to record its tables."""
+        checkpoints = _checkpoints_in(await dialect.session.query(f"SELECT name, token FROM {self.table}"))
+        others = [stored.definition for name, stored in checkpoints.items() if name != self.name]
+        return any(definition is None or table in definition.tables for definition in others)
 
     async def inspect(self, dialect: Dialect, token: str, tables: Tables) -> tuple[Definition | None, frozenset[str]]:
         """Returns the token's definition, and the tables that have rows."""
@@ -102,13 +106,12 @@ class Checkpoint:
         is_locked = False
         try:
             async with dialect.transaction(deadline, self.table if self._has_lost_a_race else None):
-                if initial_version is not None:
-                    await self._create(dialect, initial_version)
+                is_new = initial_version is not None and await self._create(dialect, initial_version)
                 lock = f"SELECT 1 FROM {self.table} WHERE name = {dialect.parameter(1)} {dialect.row_lock}"
                 stored = await self.read(dialect) if await dialect.session.query(lock, self.name) else None
                 is_locked = True
                 self._has_lost_a_race = False
-                yield stored
+                yield stored and stored._replace(is_new=is_new)
         except Exception as error:
             if is_locked:
                 raise
@@ -129,16 +132,19 @@ class Checkpoint:
         upsert = f"{self._insert(dialect)} ON CONFLICT (name) DO UPDATE SET token = excluded.token"
         await dialect.session.execute(upsert, self._definition_row, definition.to_json())
 
-    async def _create(self, dialect: Dialect, version: int) -> None:
+    async def _create(self, dialect: Dialect, version: int) -> bool:
+        """Returns False if the checkpoint exists."""
         if not await self.has_table(dialect):  # IF NOT EXISTS alone would need the permission to create tables
             await self._create_table(dialect)
         if await self.read(dialect) is not None:
-            return
+            return False
         insert = f"{self._insert(dialect)} ON CONFLICT DO NOTHING"
-        if await dialect.session.execute(insert, self.name, start_token(version)):
-            # A definition that has survived its token would make the tables' rows look like those of a reset.
-            forget = f"UPDATE {self.table} SET token = '' WHERE name = {dialect.parameter(1)}"
-            await dialect.session.execute(forget, self._definition_row)
+        if not await dialect.session.execute(insert, self.name, start_token(version)):
+            return False
+        # A definition that has survived its token would make the tables' rows look like those of a reset.
+        forget = f"UPDATE {self.table} SET token = '' WHERE name = {dialect.parameter(1)}"
+        await dialect.session.execute(forget, self._definition_row)
+        return True
 
     async def _create_table(self, dialect: Dialect) -> None:
         try:
@@ -153,3 +159,12 @@ class Checkpoint:
 
     def _insert(self, dialect: Dialect) -> str:
         return f"INSERT INTO {self.table} (name, token) VALUES ({dialect.parameter(1)}, {dialect.parameter(2)})"
+
+
+def _checkpoints_in(rows: Iterable[tuple[str | bytes, str | bytes]]) -> dict[str, Stored]:
+    texts = {as_text(name): as_text(token) for name, token in rows}
+    return {
+        name: Stored(token, Definition.parse(texts.get(DEFINITION_PREFIX + name), version_of(token)))
+        for name, token in texts.items()
+        if not name.startswith(DEFINITION_PREFIX)
+    }

@@ -73,6 +73,8 @@ class CheckpointOpener:
             if stored is None:
                 raise Contention("the checkpoint was deleted")
             await self._check_unless_superseded(dialect, stored)
+            if stored.is_new:
+                await self.guard.require_no_hidden_rows(dialect)
         return stored
 
     async def _check_unless_superseded(self, dialect: Dialect, stored: Stored) -> None:

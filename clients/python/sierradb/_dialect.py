@@ -73,6 +73,10 @@ class Dialect(ABC):
     async def all_checkpoint_schemas(self) -> list[str]:
         """Returns each schema whose checkpoint table the user can read."""
 
+    async def occupies_storage(self, table: TableName) -> bool:
+        """Returns whether a table under row-level security has pages, which can also hold only deleted rows."""
+        return False
+
     @abstractmethod
     def is_table_missing(self, error: BaseException) -> bool: ...
 

@@ -75,6 +75,10 @@ _ALL_CHECKPOINT_SCHEMAS = f"""
         AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
     ORDER BY array_position(current_schemas(false), nspname), nspname"""
 
+_OCCUPIES_STORAGE = """
+    SELECT pg_relation_size(root) > 0 OR EXISTS (SELECT FROM pg_partition_tree(root) WHERE pg_relation_size(relid) > 0)
+    FROM to_regclass($1::text) AS root"""
+
 _IDLE_SECONDS = """
     SELECT CASE WHEN state LIKE 'idle%' THEN extract(epoch FROM clock_timestamp() - state_change) ELSE 0 END::float8
     FROM pg_stat_activity WHERE pid = $1::text::integer AND pid <> pg_backend_pid()"""
@@ -146,6 +150,10 @@ class PostgresDialect(Dialect):
 
     async def all_checkpoint_schemas(self) -> list[str]:
         return [as_text(name) for (name,) in await self.session.query(_ALL_CHECKPOINT_SCHEMAS)]
+
+    async def occupies_storage(self, table: TableName) -> bool:
+        ((is_occupied,),) = await self.session.query(_OCCUPIES_STORAGE, table.sql)
+        return bool(is_occupied)
 
     def is_table_missing(self, error: BaseException) -> bool:
         return self.session.sql_state(error) in _MISSING

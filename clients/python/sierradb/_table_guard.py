@@ -3,7 +3,7 @@
 from ._checkpoint import Checkpoint
 from ._checkpoint_lookup import find_misplaced
 from ._definition import Definition, Selection
-from ._dialect import Dialect
+from ._dialect import Dialect, TableName
 from ._errors import ProjectionError, SierraError
 from ._tables import Tables
 from ._token import position_of
@@ -36,6 +36,16 @@ class TableGuard:
             self._require_rows(definition, filled)
         return definition, filled
 
+    async def require_no_hidden_rows(self, dialect: Dialect) -> None:
+        """Checks a new checkpoint's restricted tables, whose rows may be visible only with a handler's settings.
+
+        Only the storage reveals such rows. They may also belong to the read model of another tenant.
+        """
+        for name in sorted(self.tables.restricted):
+            is_used = await dialect.occupies_storage(TableName(self.tables.schema, name))
+            if is_used and not await self.checkpoint.may_share(dialect, name):
+                raise await self._lost_checkpoint(dialect, name)
+
     def _require_filter_of_reset(self, definition: Definition | None) -> None:
         """The server compares the filter only once the token has a position."""
         if definition and definition.is_fixed and self._has_version_of(definition):
@@ -45,11 +55,15 @@ class TableGuard:
     async def _require_empty(self, dialect: Dialect, names: frozenset[str], filled: frozenset[str]) -> None:
         for name in sorted(names):
             if name in filled or (name in self.tables.restricted and await self.tables.shows_rows(dialect, name)):
-                raise ProjectionError(
-                    f"PROJECTION the read model {self._name!r} has no checkpoint in {self.checkpoint.table}, but the "
-                    f"table {name!r} has rows, so events would be applied twice. Restore the checkpoint, or call reset "
-                    f"with tables and filter{await self._advice_to_move(dialect)}"
-                )
+                raise await self._lost_checkpoint(dialect, name)
+
+    async def _lost_checkpoint(self, dialect: Dialect, table: str) -> ProjectionError:
+        note = " (under row-level security, also hidden or deleted ones)" if table in self.tables.restricted else ""
+        return ProjectionError(
+            f"PROJECTION the read model {self._name!r} has no checkpoint in {self.checkpoint.table}, but the table "
+            f"{table!r} has rows{note}, so events would be applied twice. Restore the checkpoint, or call reset with "
+            f"tables and filter{await self._advice_to_move(dialect)}"
+        )
 
     async def _advice_to_move(self, dialect: Dialect) -> str:
         misplaced = await find_misplaced(dialect, self._name, self.tables)

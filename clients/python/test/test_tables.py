@@ -259,6 +259,46 @@ def test_row_security_may_depend_on_the_handler(catch_up, book, role, open_db, d
     assert db.info.transaction_status == psycopg.pq.TransactionStatus.IDLE
 
 
+def secure(open_db, db, role):
+    """Hides all bookings from `db`, unless it sets the tenant."""
+    run_sql(open_db, f"GRANT ALL ON bookings TO {role}; ALTER TABLE bookings ENABLE ROW LEVEL SECURITY")
+    run_sql(open_db, "CREATE POLICY own ON bookings USING (current_setting('app.tenant', true) = 'acme')")
+    db.execute(f"SET ROLE {role}")
+    db.commit()
+
+
+def insert_as_tenant(db, event):
+    db.execute("SET LOCAL app.tenant = 'acme'")
+    insert(db, event)
+
+
+@only_postgres
+@pytest.mark.parametrize("is_partitioned", [False, True])
+def test_lost_checkpoint_never_doubles_hidden_rows(store, stream, catch_up, role, open_db, db, is_partitioned):
+    if is_partitioned:
+        run_sql(open_db, f"DROP TABLE bookings; {CREATE} PARTITION BY LIST (version)")
+        run_sql(open_db, "CREATE TABLE part PARTITION OF bookings DEFAULT")
+    secure(open_db, db, role)
+    with pytest.raises(ProjectionError, match="ZeroDivisionError"):  # leaves a dead row
+        catch_up(db, lambda db, event: (insert_as_tenant(db, event), 1 / 0))
+    catch_up(db, insert_as_tenant)
+    run_sql(open_db, "DROP TABLE sierradb_read_models")
+    for _ in range(2):
+        with pytest.raises(ProjectionError, match="hidden.*applied twice"):
+            catch_up(db, insert_as_tenant)
+    store.reset("bookings", db, lambda db: db.execute("TRUNCATE bookings"), tables=TABLES, filter=booked(stream))
+    catch_up(db, insert_as_tenant)
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
+def test_hidden_rows_may_belong_to_another_read_model(store, stream, catch_up, role, open_db, db):
+    secure(open_db, db, role)
+    catch_up(db, insert_as_tenant)
+    store.project("other", db, insert_as_tenant, booked(stream), tables=TABLES, until_caught_up=True)
+    assert bookings(open_db) == [0, 0, 1, 1]
+
+
 def test_mistakes(connect, server):
     valid = {"name": "bookings", "db": print, "handler": insert, "filter": booked("order-"), "tables": TABLES}
     for mistake, message in [

@@ -258,6 +258,35 @@ describe("a handler in PostgreSQL", optionsOf(postgres), () => {
     }
   });
 
+  for (const partitions of ["", "PARTITION BY LIST (amount)"]) {
+    test(`never doubles the rows that row-level security hides ${partitions}`, async (t) => {
+      const { store, db, open, filter, insert, project, assertAmounts } = await setUp(t, postgres);
+      await db.query(`DROP TABLE bookings; CREATE TABLE bookings (amount INTEGER) ${partitions};
+        ${partitions && "CREATE TABLE part PARTITION OF bookings DEFAULT"};
+        GRANT ALL ON SCHEMA ${open.schema} TO pg_read_all_data;
+        GRANT ALL ON bookings TO pg_read_all_data;
+        ALTER TABLE bookings ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY own ON bookings USING (current_setting('app.tenant', true) = '7')`);
+      const pool = open("-c role=pg_read_all_data");
+      async function handler(client, event) {
+        await client.query("SET LOCAL app.tenant = '7'");
+        await insert(client, event);
+      }
+      await project({ handler }, pool);
+      await db.query("DROP TABLE sierradb_read_models");
+      await assert.rejects(project({ handler }, pool), { message: /hidden.*applied twice/ });
+
+      const options = { tables: ["bookings"], filter };
+      await store.reset("model", pool, (client) => client.query("TRUNCATE bookings"), options);
+      await project({ handler }, pool);
+      await assertAmounts(1, 2);
+
+      // The hidden rows now belong to a known read model.
+      await store.project("other", pool, { ...options, handler, untilCaughtUp: true });
+      await assertAmounts(1, 1, 2, 2);
+    });
+  }
+
   test("can switch to a role without access to the checkpoint", async (t) => {
     const { insert, project, reset, storedDefinition } = await setUp(t, postgres);
     const restrict = (client) => client.query("SET LOCAL ROLE pg_monitor");

@@ -121,6 +121,10 @@ export interface DriverError {
   cause?: unknown;
 }
 
+export function stateOf(error: unknown): string {
+  return String((error as DriverError).code);
+}
+
 /** Returns an error and its causes, because handlers and query builders wrap a driver's errors. */
 export function causesOf(error: unknown): DriverError[] {
   const causes: DriverError[] = [];

@@ -99,7 +99,7 @@ export class CheckpointGuard {
     } catch (error) {
       if (!(error instanceof LostCheckpoint)) throw error;
       const strays = await findStrayCheckpoints(checkpoint, location);
-      throw messages.lostCheckpoint(reader.name, location.schema, error.table, strays);
+      throw messages.lostCheckpoint(reader.name, location, error.table, strays);
     }
   }
 

@@ -9,7 +9,7 @@ import {
   SupersededError,
 } from "../errors.js";
 import { type Event, formerNameOf } from "../events.js";
-import { COLUMNS, qualify, TABLE } from "./checkpoint.js";
+import { COLUMNS, type Location, qualify, TABLE } from "./checkpoint.js";
 import type { Definition } from "./definition.js";
 
 const HOW_TO_REBUILD =
@@ -40,7 +40,7 @@ export function cannotCreateTable(name: string, schema: string, cause: unknown):
 /** `strays` are the other schemas that have a checkpoint of this name. */
 export function lostCheckpoint(
   name: string,
-  schema: string,
+  { schema, secured }: Location,
   table: string,
   strays: readonly string[],
 ): SierraError {
@@ -49,10 +49,13 @@ export function lostCheckpoint(
       `. If the checkpoint in ${stray} belongs to these tables alone, stop all instances, and ` +
       `run: ${moveCheckpoint(name, stray, schema)}`,
   );
+  const note = secured.includes(table)
+    ? " (under row-level security, also hidden or deleted ones)"
+    : "";
   return new ProjectionError(
     `PROJECTION the read model ${name} has no checkpoint in ${schema}.${TABLE}, but the table ` +
-      `${table} has rows, so events would be applied twice. Restore the checkpoint, or call ` +
-      `reset with tables and filter${moves.join("")}`,
+      `${table} has rows${note}, so events would be applied twice. Restore the checkpoint, or ` +
+      `call reset with tables and filter${moves.join("")}`,
   );
 }
 

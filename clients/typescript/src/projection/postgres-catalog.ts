@@ -32,3 +32,10 @@ export function filledTables({ schema, tables, secured }: Location): string {
 export function hasRows(schema: string, table: string): string {
   return `EXISTS (SELECT FROM ${qualify(schema, table)})`;
 }
+
+/** Returns an expression for whether a table has pages, which can also hold only deleted rows. */
+export function occupiesStorage(schema: string, table: string): string {
+  const root = `${literal(qualify(schema, table))}::regclass`;
+  return `(pg_relation_size(${root}) > 0
+    OR EXISTS (SELECT FROM pg_partition_tree(${root}) WHERE pg_relation_size(relid) > 0))`;
+}

@@ -19,6 +19,14 @@ export class Statements {
       FROM ${qualify(schema)} WHERE name = ${this.key}`;
   }
 
+  /** Selects `token` and `definition` of the other read models. */
+  readOthers(schema: string): string {
+    const prefix = literal(DEFINITION_PREFIX);
+    return `SELECT other.token, definition.token AS definition FROM ${qualify(schema)} AS other
+      LEFT JOIN ${qualify(schema)} AS definition ON definition.name = ${prefix} || other.name
+      WHERE other.name <> ${this.key} AND NOT starts_with(other.name, ${prefix})`;
+  }
+
   /** Selects `definition`, and the tables with rows as the JSON array `filled`. */
   probe(location: Location): string {
     return `SELECT (${this.selectDefinition(location.schema)}) AS definition,

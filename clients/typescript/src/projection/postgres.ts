@@ -2,12 +2,12 @@ import {
   type Change,
   type Checkpoint,
   COLUMNS,
-  type DriverError,
   type Location,
   type Locked,
   qualify,
   type Replacement,
   RetryableError,
+  stateOf,
   type Step,
   type StepResult,
   type Stored,
@@ -15,14 +15,10 @@ import {
 } from "./checkpoint.js";
 import { decodeStored } from "./definition.js";
 import { cannotCreateTable, checkpointChanged, handlerFailed } from "./messages.js";
-import {
-  hasRows,
-  SELECT_READABLE_SCHEMAS,
-  SELECT_SEARCH_PATH,
-  selectTables,
-} from "./postgres-catalog.js";
+import { SELECT_READABLE_SCHEMAS, SELECT_SEARCH_PATH, selectTables } from "./postgres-catalog.js";
 import type { PostgresPool } from "./postgres-driver.js";
 import { Lender } from "./postgres-lender.js";
+import { findPossiblyFilled, findVisiblyFilled } from "./postgres-row-security.js";
 import { type Result, Session } from "./postgres-session.js";
 import { Statements } from "./postgres-statements.js";
 import { limitLockWait, LockingTransaction, queryWithLockLimit } from "./postgres-transaction.js";
@@ -34,8 +30,6 @@ const MISSING = ["42P01", "3F000"];
 /** The SQLSTATEs with which the concurrent creation of a table fails. */
 const ALREADY_CREATED = ["23505", "42P07", "42710"];
 const NOT_PERMITTED = "42501";
-/** The SQLSTATE classes with which a policy can fail if the tenant is not set. */
-const POLICY_FAILURE = /^(22|42|P0)/;
 
 /** At a stricter level, each page of a busy instance would fail the wait for the lock. */
 const BEGIN_READ_COMMITTED = "BEGIN ISOLATION LEVEL READ COMMITTED";
@@ -173,6 +167,7 @@ export class PostgresCheckpoint implements Checkpoint {
     if (token === undefined) throw new RetryableError("the checkpoint was deleted");
     const { stored, filled } = lockedOf(token, probed);
     if (isAtStart(token)) filled.push(...(await findVisiblyFilled(session, location)));
+    if (inserted.rowCount) filled.push(...(await findPossiblyFilled(session, location, this.sql)));
     return { token, found: { stored: inserted.rowCount ? undefined : stored, filled } };
   }
 
@@ -205,25 +200,6 @@ export class PostgresCheckpoint implements Checkpoint {
   }
 }
 
-/** Returns the secured tables that show rows outside a handler. */
-async function findVisiblyFilled(session: Session, location: Location): Promise<string[]> {
-  const filled = [];
-  for (const table of location.secured) {
-    try {
-      const probe = `SELECT WHERE ${hasRows(location.schema, table)}`;
-      const [, { rowCount }] = await queryWithLockLimit(session, [
-        "SAVEPOINT sierradb_probe",
-        probe,
-      ]);
-      if (rowCount) filled.push(table);
-    } catch (error) {
-      if (!POLICY_FAILURE.test(stateOf(error))) throw error;
-      await session.query(["ROLLBACK TO sierradb_probe"]);
-    }
-  }
-  return filled;
-}
-
 function lockedOf(token: string, { rows: [{ definition, filled }] }: Result): Locked {
   return { stored: decodeStored(token, definition), filled: JSON.parse(String(filled)) };
 }
@@ -231,8 +207,4 @@ function lockedOf(token: string, { rows: [{ definition, filled }] }: Result): Lo
 async function rollBack<T>(session: Session, result: T): Promise<T> {
   await session.query(["ROLLBACK"]);
   return result;
-}
-
-function stateOf(error: unknown): string {
-  return String((error as DriverError).code);
 }
