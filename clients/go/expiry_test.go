@@ -4,10 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
-	"fmt"
 	"hash/crc32"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -30,45 +27,112 @@ func TestTokens(t *testing.T) {
 	}
 }
 
+// detectorWith returns a detector for the prefix order-, whose partition has one tombstone at the sequence 30. It counts
+// the scans.
+func detectorWith(name, fields string, scans *int) *expiryDetector {
+	zero := int64(0)
+	store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
+		if strings.HasPrefix(request, "ESVER") {
+			return []any{zero}, nil
+		}
+		*scans++
+		life := []any{"begins", zero, "first_version", zero, "last_version", zero}
+		row := []any{"id", tombstoneStream, name, zero, zero, int64(30), "{" + fields + "}", "", zero}
+		return []any{life, []any{"has_more", false, "events", []any{row}}}, nil
+	})
+	return newExpiryDetector(store, Filter{Prefixes: []string{"order-"}})
+}
+
+func pageUpTo(next uint64, sequences ...int64) *Page {
+	return &Page{Token: tokenAt(next), Events: mapSlice(sequences, func(each int64) Event { return Event{Sequence: each} })}
+}
+
 func TestExpiryConcernsOnlySelectedGaps(t *testing.T) {
 	for _, test := range []struct {
 		name, fields string
-		expired      bool
+		want         error
 	}{
-		{streamTrimmed, `"stream":"order-1","last_sequence":14`, true},
-		{streamTrimmed, `"stream":"order-1","last_sequence":15`, false},
-		{streamTrimmed, `"stream":"order-1","last_sequence":9`, false},
-		{streamTrimmed, `"stream":"order-1","last_sequence":14,"first_version":1`, false},
-		{streamTrimmed, `"stream":"order-1~","last_sequence":14`, false},
-		{streamTrimmed, `"stream":"cart-1","last_sequence":14`, false},
-		{prefixExpired, `"prefix":"","last_sequence":25`, true},
-		{prefixExpired, `"prefix":"order-eu","last_sequence":25`, true},
-		{prefixExpired, `"prefix":"","last_sequence":25,"except":["order-"]`, true},
-		{prefixExpired, `"prefix":"","last_sequence":25,"except":["ord*"]`, false},
-		{prefixExpired, `"prefix":"","first_sequence":20,"last_sequence":25`, false},
-		{prefixExpired, `"prefix":"request:","last_sequence":25`, false},
-		{streamErased, `"stream":"cart-1"`, true}, // nothing explains the gap
+		{streamTrimmed, `"stream":"order-1","last_sequence":14`, ErrExpired},
+		{streamTrimmed, `"stream":"order-1","last_sequence":15`, nil},
+		{streamTrimmed, `"stream":"order-1","first_sequence":12,"last_sequence":25`, ErrExpired},
+		{streamTrimmed, `"stream":"order-1","last_sequence":9`, errUnexplainedGap},
+		{streamTrimmed, `"stream":"order-1","last_sequence":9,"snapshots_end":12`, nil},
+		{streamTrimmed, `"stream":"order-1","last_sequence":14,"first_version":1`, nil},
+		{streamTrimmed, `"stream":"order-1~","last_sequence":14`, nil},
+		{streamTrimmed, `"stream":"cart-1","last_sequence":14`, nil},
+		{prefixExpired, `"prefix":"","last_sequence":25`, ErrExpired},
+		{prefixExpired, `"prefix":"","last_sequence":25,"events_end":11`, ErrExpired},
+		{prefixExpired, `"prefix":"","last_sequence":25,"events_end":10`, nil},
+		{prefixExpired, `"prefix":"","last_sequence":25,"events_end":0`, nil},
+		{prefixExpired, `"prefix":"order-eu","last_sequence":25`, ErrExpired},
+		{prefixExpired, `"prefix":"","last_sequence":25,"except":["order-"]`, ErrExpired},
+		{prefixExpired, `"prefix":"","last_sequence":25,"except":["ord*"]`, nil},
+		{prefixExpired, `"prefix":"","first_sequence":20,"last_sequence":25`, ErrExpired},
+		{prefixExpired, `"prefix":"request:","last_sequence":25`, nil},
+		{streamErased, `"stream":"cart-1"`, errUnexplainedGap},
 	} {
 		t.Run(test.fields, func(t *testing.T) {
-			zero, scans := int64(0), 0
-			store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
-				if strings.HasPrefix(request, "ESVER") {
-					return []any{zero}, nil
-				}
-				scans++
-				life := []any{"begins", zero, "first_version", zero, "last_version", zero}
-				row := []any{"id", tombstoneStream, test.name, zero, zero, int64(30), "{" + test.fields + "}", "", zero}
-				return []any{life, []any{"has_more", false, "events", []any{row}}}, nil
-			})
-			detector := newExpiryDetector(store, Filter{Prefixes: []string{"order-"}})
+			detector := detectorWith(test.name, test.fields, new(int))
 			for range 2 {
-				err := detector.check(t.Context(), tokenAt(10), &Page{Token: tokenAt(20), Events: []Event{{Sequence: 15}}})
-				equal(t, errors.Is(err, ErrExpired), test.expired)
-				equal(t, err == nil, !test.expired)
+				err := detector.check(t.Context(), tokenAt(10), pageUpTo(20, 15))
+				errorIs(t, err, test.want)
+				equal(t, err == errUnexplainedGap, test.want == errUnexplainedGap)
 			}
-			equal(t, scans, 1)
 		})
 	}
+}
+
+func TestTombstonesAreReadAgainOnlyAfterARewind(t *testing.T) {
+	scans := 0
+	detector := detectorWith(streamTrimmed, `"stream":"order-1","last_sequence":15,"snapshots_end":28`, &scans)
+	errorIs(t, detector.check(t.Context(), tokenAt(10), pageUpTo(20, 15)), nil)
+	errorIs(t, detector.check(t.Context(), tokenAt(20), pageUpTo(30)), nil)
+	equal(t, scans, 1)
+	errorIs(t, detector.check(t.Context(), tokenAt(10), pageUpTo(20)), ErrExpired)
+}
+
+func TestFollowEndsWithoutAnErrorWhileANodeLacksATombstone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
+			switch {
+			case strings.HasPrefix(request, "EFEED"):
+				return []any{[]any{"events", []any{}, "token", tokenAt(20), "caught_up", true, "expired", true}}, nil
+			case strings.HasPrefix(request, "ESVER"):
+				return []any{int64(0)}, nil
+			default:
+				return []any{[]any{"last_version", nil}, []any{"events", []any{}}}, nil
+			}
+		})
+		for page, err := range store.Follow(within(t, time.Minute), "", Filter{}) {
+			t.Errorf("got the page %v and the error %v", page, err)
+		}
+	})
+}
+
+func TestFormerNamesAreRequestedFromTheFirstErasedEventOn(t *testing.T) {
+	var requests []string
+	store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
+		requests = append(requests, request)
+		fields := row("order-1", 0).([]any)
+		if !strings.Contains(request, "AFTER intact") {
+			fields[2] = erasedEventName
+		}
+		if strings.Contains(request, " erased") {
+			fields = append(fields, strings.Fields(request)[2]) // the token is the former name
+		}
+		return []any{[]any{"events", []any{fields}, "token", "next", "caught_up", true, "expired", false}}, nil
+	})
+	pages := newFeed(store, FollowOptions{})
+	defer pages.close()
+	pages.needsErased = Filter{Names: []string{"Paid"}}.selects
+	must(pages.pageAfter(t.Context(), "intact"))
+	equal(t, must(pages.pageAfter(t.Context(), "Noted")).Token, "next")
+	_, err := pages.pageAfter(t.Context(), "Paid")
+	errorIs(t, err, ErrExpired)
+
+	equal(t, mapSlice(requests, func(request string) bool { return strings.Contains(request, " erased") }),
+		[]bool{false, false, true, true})
+	equal(t, strings.NewReplacer("FIELDS 10", "FIELDS 9", " erased", "").Replace(requests[2]), requests[1])
 }
 
 func TestSnapshotsSystemStreamsAndReceiptsAreNoGaps(t *testing.T) {
@@ -81,72 +145,23 @@ func TestSnapshotsSystemStreamsAndReceiptsAreNoGaps(t *testing.T) {
 	}
 }
 
-// followAll returns the versions of the stored events, and the error that has ended the feed.
-func (f fixture) followAll(options FollowOptions) (versions []int64, _ error) {
-	for page, err := range f.FollowWith(f.ctx, "", options) {
-		if err != nil {
-			return versions, err
+func TestServerFollowNeedsNoEventsBeforeItsStartTime(t *testing.T) {
+	f, stored := newFixture(t), time.UnixMilli(1_700_000_000_000)
+	followFrom := func(start time.Time) error {
+		options := FollowOptions{Start: FromTime(start), Filter: Filter{Prefixes: []string{f.stream}}}
+		for page, err := range f.FollowWith(f.ctx, "", options) {
+			if err != nil || page.CaughtUp {
+				return err
+			}
 		}
-		if versions = append(versions, versionsOf(page.Events)...); page.CaughtUp {
-			break
-		}
+		return f.ctx.Err()
 	}
-	return versions, nil
-}
-
-func TestServerFollowFailsOnlyAtItsOwnGaps(t *testing.T) {
-	f := newFixture(t)
-	options := FollowOptions{Filter: Filter{Prefixes: []string{f.stream}}}
+	f.call("EAPPEND", f.stream, "Added", "TIMESTAMP", stored.UnixMilli())
 	f.call("EAPPEND", f.other, "Added")
+	f.call("ETRIM", f.stream, "ALL")
 	f.call("ETRIM", f.other, "ALL")
-	f.fill(2)
-	f.call("EERASE", f.stream, 1, 1)
-	equal(t, must(f.followAll(options)), []int64{0, 1})
-
-	f.call("ETRIM", f.stream, "KEEP", 1)
-	_, err := f.followAll(options)
-	errorIs(t, err, ErrExpired)
-	contains(t, err.Error(), f.stream)
-
-	later := options
-	later.Start = FromTime(time.Now().Add(time.Hour))
-	equal(t, must(f.followAll(later)), nil)
-	options.AllowExpired = true
-	equal(t, must(f.followAll(options)), []int64{1})
-}
-
-func TestServerWorkerStopsOnlyAtItsOwnGaps(t *testing.T) {
-	f := newFixture(t)
-	if _, err := f.query(f.ctx, command{"EFEED", "FROM", "LATEST", "COMPLETE"}); mentions(err, "but got 'COMPLETE'") {
-		t.Skip("needs a server with EFEED COMPLETE")
-	}
-	f.call("EAPPEND", f.other, "Added")
-	f.call("ETRIM", f.other, "ALL")
-	for _, stream := range []string{"-erased", "-deleted", "-last"} {
-		f.call("EAPPEND", f.stream+stream, "Added")
-	}
-	must(f.Erase(f.ctx, f.stream+"-erased"))
-	f.call("ETRIM", f.stream+"-deleted", "ALL")
-
-	ctx, stop := context.WithCancel(f.ctx)
-	defer stop()
-	var handled []string
-	handler := func(_ context.Context, event Event) error {
-		if handled = append(handled, strings.TrimPrefix(event.Stream, f.stream)); event.Stream == f.stream+"-last" {
-			stop()
-		}
-		return nil
-	}
-	name, options := newUUID(), WorkOptions{Filter: Filter{Prefixes: []string{f.stream}}}
-	for range 2 {
-		err := f.WorkWith(ctx, name, options, handler)
-		errorIs(t, err, ErrExpired)
-		contains(t, fmt.Sprint(err), "set AllowExpired")
-	}
-	equal(t, slices.Compact(handled), []string{"-erased"})
-	options.AllowExpired = true
-	errorIs(t, f.WorkWith(ctx, name, options, handler), nil)
-	equal(t, handled[len(handled)-1], "-last")
+	errorIs(t, followFrom(stored.Add(time.Millisecond)), nil)
+	errorIs(t, followFrom(stored), ErrExpired)
 }
 
 func TestWorkerLogsTheFlagOfANodeWithoutComplete(t *testing.T) {

@@ -185,7 +185,9 @@ func (f *feed) poll(ctx context.Context, token string, block command) (*Page, er
 	return page, f.checkErased(page, replies[0])
 }
 
-func isErased(event Event) bool { return event.Name == erasedEventName && isApplicationStream(event.Stream) }
+func isErased(event Event) bool {
+	return event.Name == erasedEventName && isApplicationStream(event.Stream)
+}
 
 func (f *feed) checkErased(page *Page, reply any) error {
 	var d decoder
