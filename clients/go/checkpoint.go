@@ -15,6 +15,7 @@ const (
 	selectCheckpoint  = "SELECT (SELECT token FROM %[1]s WHERE name = $1), (SELECT token FROM %[1]s WHERE name = $2), %[2]s"
 	lockCheckpoint    = "UPDATE %s SET token = token WHERE name = $1"
 	updateCheckpoint  = "UPDATE %s SET token = $1 WHERE name = $2 AND token = $3"
+	forgetDefinition  = "UPDATE %s SET token = '' WHERE name = $1"
 	storeDefinition   = "INSERT INTO %s (name, token) VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET token = excluded.token"
 )
 

@@ -120,9 +120,13 @@ func (t *checkpointTx) insert(token string) error {
 		}
 	}
 	inserted, err := t.exec(insertCheckpoint, t.name, token)
-	if err == nil && inserted == 0 {
+	if err != nil {
+		return err
+	}
+	if inserted == 0 {
 		return errCheckpointMoved
 	}
+	_, err = t.exec(forgetDefinition, definitionPrefix+t.name) // which may have survived its token
 	return err
 }
 

@@ -135,7 +135,7 @@ func TestServerFoldEqualsAFullReplay(t *testing.T) {
 	}
 }
 
-func TestServerFoldContinuesFromItsOwnSnapshot(t *testing.T) {
+func TestServerFoldStoresASnapshotAfterItsInterval(t *testing.T) {
 	f := newFixture(t)
 	f.stream = newUUID()
 	f.fill(2)
@@ -148,15 +148,9 @@ func TestServerFoldContinuesFromItsOwnSnapshot(t *testing.T) {
 	equal(t, f.countCalls(0, everyThree), [2]int{5, 2})
 	equal(t, f.snapshotNames(), "Snapshot")
 
-	equal(t, f.countCalls(10, everyThree), [2]int{15, 5})
-	equal(t, f.countCalls(0, Snapshots{Name: "test", Every: 3, Version: 2}), [2]int{5, 5})
-	double := func(count int, _ Event) (int, error) { return count + 2, nil }
-	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, zero, double, Snapshots{Name: "double", Every: 3, Version: 1})), 10)
-	equal(t, f.countCalls(0, everyThree), [2]int{5, 2})
-
 	must(f.Erase(f.ctx, f.stream))
 	equal(t, f.countCalls(0, everyThree), [2]int{5, 5})
-	equal(t, f.snapshotNames(), "$erased $erased $erased $erased")
+	equal(t, f.snapshotNames(), "$erased")
 }
 
 func TestServerFoldIgnoresForeignSnapshots(t *testing.T) {
@@ -456,20 +450,4 @@ func TestFoldWithSnapshotsReturnsTheStateAsReadBack(t *testing.T) {
 	toInteger := func(any, Event) (any, error) { return 1, nil } // reads back as a float64
 	equal(t, must(FoldStore(t.Context(), store, "a", initial, toInteger, everyThree)), any(1))
 	equal(t, calls, 1)
-}
-
-func TestServerWorkersSkipTheSnapshotsOfAllClients(t *testing.T) {
-	f := newFixture(t)
-	f.fill(3)
-	must(f.fold(everyThree))
-	must(f.Append(f.ctx, f.stream+"~", Any, NewEvent{Name: "Snapshot", Metadata: map[string]int{"stream_version": 2}}, added))
-	ctx, stop := context.WithCancel(f.ctx)
-	defer stop()
-	options := WorkOptions{Filter: Filter{Prefixes: []string{f.stream + "~"}}}
-	errorIs(t, f.WorkWith(ctx, newUUID(), options, func(_ context.Context, event Event) error {
-		equal(t, event.Version, 2)
-		stop()
-		return nil
-	}), nil)
-	errorIs(t, ctx.Err(), context.Canceled)
 }

@@ -18,6 +18,9 @@ const (
 	causationKey    = "causation_id"
 )
 
+// maxEventVersion has the nine digits that the Java client reads.
+const maxEventVersion = 999_999_999
+
 // metadataEntries holds the entries of metadata that is a JSON object.
 type metadataEntries map[string]json.RawMessage
 
@@ -71,8 +74,8 @@ func addEntries(metadata string, entries map[string]string) string {
 
 // withEventVersion returns the metadata of an event with the given NewEvent.EventVersion.
 func withEventVersion(metadata string, version int) (string, error) {
-	if version < 0 {
-		return "", invalidArgument("EventVersion must not be negative, got %d", version)
+	if version < 0 || version > maxEventVersion {
+		return "", invalidArgument("EventVersion must be from 0 to %d, got %d", maxEventVersion, version)
 	}
 	if version <= 1 {
 		return metadata, nil

@@ -18,7 +18,8 @@ func TestEventVersionIsMergedIntoTheMetadata(t *testing.T) {
 		equal(t, must(newWrite("a", test.event)).metadata, test.want)
 	}
 	for _, event := range []NewEvent{
-		{EventVersion: -1}, {EventVersion: 2, Metadata: "text"}, {EventVersion: 2, Metadata: []byte{0xff}},
+		{EventVersion: -1}, {EventVersion: maxEventVersion + 1},
+		{EventVersion: 2, Metadata: "text"}, {EventVersion: 2, Metadata: []byte{0xff}},
 	} {
 		_, err := newWrite("a", event)
 		contains(t, errorAs[*Error](t, err).Message, "EventVersion")

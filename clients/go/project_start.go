@@ -21,6 +21,7 @@ func (e uncoveredRowsError) Error() string {
 }
 
 // create stores the checkpoint of a read model whose tables are empty. A failure leaves no checkpoint table behind.
+// Only the first page stores the definition, because a definition without a position accepts rows.
 func (p *projection) create(ctx context.Context) error {
 	c := &p.checkpoint
 	return c.pool.use(ctx, func(l *lease) error {
@@ -28,10 +29,7 @@ func (p *projection) create(ctx context.Context) error {
 			if err := t.insert(withVersion("", p.definition.Version)); err != nil {
 				return err
 			}
-			if err := requireEmpty(t, nil); err != nil {
-				return err
-			}
-			return t.define(p.definition, nil, nil)
+			return requireEmpty(t, nil)
 		})
 		if rows, ok := errors.AsType[uncoveredRowsError](err); ok {
 			return projectionError("%w%s", rows, c.relocationAdvice(ctx, l))

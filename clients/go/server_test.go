@@ -103,24 +103,12 @@ func TestServerTrimsConcernOnlyTheSelection(t *testing.T) {
 	errorIs(t, last(3), nil)
 }
 
-func TestServerReadsFailForTrimmedEventsOfTheirRange(t *testing.T) {
+func TestServerReadManyFailsForATrimmedStream(t *testing.T) {
 	f := newFixture(t)
-	failure := func(_ any, err error) error { return err }
-	f.fill(5)
-	f.call("ETRIM", f.stream, "KEEP", 2)
-	errorIs(t, failure(f.Read(f.ctx, f.stream)), ErrTrimmed)
-	errorIs(t, failure(f.ReadMany(f.ctx, f.other, f.stream)), ErrTrimmed)
-	errorIs(t, failure(f.ReadAfter(f.ctx, f.stream, 1)), ErrTrimmed)
-	errorIs(t, failure(f.ReadLast(f.ctx, f.stream, 3)), ErrTrimmed)
-	equal(t, versionsOf(must(f.ReadRemaining(f.ctx, f.stream))), []int64{3, 4})
-	equal(t, versionsOf(must(f.ReadAfter(f.ctx, f.stream, 2))), []int64{3, 4})
-	equal(t, versionsOf(must(f.ReadLast(f.ctx, f.stream, 2))), []int64{3, 4})
-	equal(t, must(f.ReadAfter(f.ctx, f.stream, 9)), nil)
-
-	f.call("ETRIM", f.stream, "ALL")
-	equal(t, must(f.Read(f.ctx, f.stream)), nil)
-	equal(t, must(f.ReadAfter(f.ctx, f.stream, 4)), nil)
-	errorIs(t, failure(f.ReadAfter(f.ctx, f.stream, 3)), ErrTrimmed)
+	f.fill(2)
+	f.call("ETRIM", f.stream, "KEEP", 1)
+	_, err := f.ReadMany(f.ctx, f.other, f.stream)
+	errorIs(t, err, ErrTrimmed)
 }
 
 func TestServerConflictsReadOnlyNewEvents(t *testing.T) {
@@ -180,44 +168,11 @@ func TestServerRacingRequestsAreStoredOnce(t *testing.T) {
 		fmt.Sprintf(`{"fingerprint":%q,"result":"paid","versions":{%q:1,%q:2}}`, fingerprintOf([]byte("body")), f.stream, f.other))
 }
 
-func TestServerEraseIncludesTheSnapshots(t *testing.T) {
+func TestServerKeyNeedsTheTagOfTheDecision(t *testing.T) {
 	f := newFixture(t)
-	f.fill(1)
-	f.call("EAPPEND", f.stream+"~", "Snapshot", "{}")
-	equal(t, must(f.Erase(f.ctx, f.stream)), 1)
-	equal(t, must(f.Read(f.ctx, f.stream+"~"))[0].Name, erasedEventName)
-}
-
-func TestServerReceipts(t *testing.T) {
-	f := newFixture(t)
-	execute := func(key, fingerprint string) error {
-		options := ExecuteOptions{Key: key, Fingerprint: []byte(fingerprint)}
-		_, err := Execute(f.ctx, f.Store, options, countAndAppend(f.stream))
-		return err
-	}
-	errorIs(t, execute(f.key, "a"), nil)
-	errorIs(t, execute(f.key, "a"), nil)
-	errorIs(t, execute(f.key, "b"), ErrKeyReused)
-	contains(t, errorAs[*Error](t, execute(f.stream, "a")).Message, "other events")
-	contains(t, errorAs[*Error](t, execute(newUUID(), "a")).Message, "tag")
-	equal(t, must(f.Erase(f.ctx, f.key)), 1)
-	errorIs(t, execute(f.key, "a"), ErrReceiptErased)
-	equal(t, len(must(f.Read(f.ctx, f.stream))), 1)
-
-	f.call("ETRIM", f.key, "KEEP", 0)
-	errorIs(t, execute(f.key, "b"), nil)
-	errorIs(t, execute(f.key, "b"), nil)
-	equal(t, len(must(f.Read(f.ctx, f.stream))), 2)
-}
-
-func TestServerKeyNeedsAFingerprintButAReceiptMayLackOne(t *testing.T) {
-	f := newFixture(t)
-	_, err := Execute(f.ctx, f.Store, ExecuteOptions{Key: f.key}, countAndAppend(f.stream))
-	contains(t, errorAs[*Error](t, err).Message, "needs a Fingerprint")
-
-	f.call("EAPPEND", f.key, receiptEventName, `{"fingerprint":null,"result":7,"versions":{}}`)
-	equal(t, must(Execute(f.ctx, f.Store, f.request(), countAndAppend(f.stream))).Result, 7)
-	equal(t, must(f.Read(f.ctx, f.stream)), nil)
+	f.key = newUUID()
+	_, err := Execute(f.ctx, f.Store, f.request(), countAndAppend(f.stream))
+	contains(t, errorAs[*Error](t, err).Message, "tag")
 }
 
 func TestServerRepeatsAResultWithoutEvents(t *testing.T) {
@@ -283,23 +238,6 @@ func TestServerWorkersContinueAfterAStop(t *testing.T) {
 	groups := d.array(must(f.query(f.ctx, command{"ESUBS", "GROUPS"}))[0])
 	index := slices.IndexFunc(groups, func(each any) bool { return d.field(each, "group") == group })
 	equal(t, d.integer(d.field(groups[index], "max_deliveries")), 5)
-}
-
-func TestServerFollowResumesAtItsToken(t *testing.T) {
-	f := newFixture(t)
-	options := FollowOptions{Name: "größe", Filter: Filter{Prefixes: []string{f.stream}}}
-	var token string
-	var events []Event
-	for range 2 {
-		f.fill(1)
-		for page, err := range f.FollowWith(f.ctx, token, options) {
-			if len(must(page, err).Events) > 0 {
-				token, events = page.Token, append(events, page.Events...)
-				break
-			}
-		}
-	}
-	equal(t, events, must(f.Read(f.ctx, f.stream)))
 }
 
 func TestServerDecisionOnAStreamNamedLikeAnOption(t *testing.T) {

@@ -27,6 +27,8 @@ type tableSet []table
 // An absenceError means that a table or a checkpoint does not exist, which a wait can outlast.
 type absenceError struct{ error }
 
+func (e absenceError) Unwrap() error { return e.error }
+
 func absent(format string, args ...any) error { return absenceError{fmt.Errorf(format, args...)} }
 
 func checkTableNames(names []string) error {

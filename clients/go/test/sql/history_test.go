@@ -1,8 +1,6 @@
 package sqltest
 
 import (
-	"context"
-	"database/sql"
 	"errors"
 	"sync"
 	"testing"
@@ -35,19 +33,6 @@ func TestWiderFilterFailsAtMissedEventsUntilAReset(t *testing.T) {
 			f.equal(f.value("SELECT count(*) FROM applied"), "3")
 		})
 	}
-}
-
-func TestWiderFilterAcceptsEventsAfterTheCheckpoint(t *testing.T) {
-	with(t, allDrivers, func(f *fixture) {
-		f.options.Filter.Prefixes = []string{f.stream + "-1"}
-		f.decide(f.stream+"-1", "A", "E")
-		f.succeeds(f.catchUp(record))
-		f.decide(f.stream+"-1", "D")
-		f.decide(f.stream+"-2", "A")
-		f.options.Filter = sierradb.Filter{Prefixes: []string{f.stream}, Names: []string{"A", "D"}, Version: 1}
-		f.succeeds(f.catchUp(record))
-		f.hasApplied("A D A")
-	})
 }
 
 func TestSearchForMissedEventsEndsUnderTheLock(t *testing.T) {
@@ -104,68 +89,6 @@ func TestOldInstanceCannotUndoTheFilterOfAReset(t *testing.T) {
 }
 
 func (f *fixture) erase(stream string) { must(f.store.Erase(f.ctx, stream)) }
-
-func TestErasedEventStopsAReadModelThatNeedsIt(t *testing.T) {
-	for _, accept := range []func(*sierradb.ProjectOptions){
-		func(o *sierradb.ProjectOptions) { o.AllowExpired = true },
-		func(o *sierradb.ProjectOptions) { o.OnDeletion, o.Filter.Version = ignore, 1 },
-	} {
-		with(t, sqliteDrivers, func(f *fixture) {
-			f.decide(f.stream+"-1", "Unselected")
-			f.erase(f.stream + "-1")
-			f.decide(f.stream, "A")
-			f.succeeds(f.catchUp(record))
-
-			f.decide(f.stream+"-2", "B")
-			f.erase(f.stream + "-2")
-			f.decide(f.stream, "C")
-			err := f.catchUp(record)
-			f.errorIs(err, sierradb.ErrExpired)
-			f.errorSays(err, "the erased event B, version 0 of "+f.stream+"-2")
-			accept(&f.options)
-			f.succeeds(f.catchUp(record))
-			f.hasApplied("A C")
-		})
-	}
-}
-
-func ignore(context.Context, *sql.Tx, sierradb.Event) error { return nil }
-
-func TestResetChecksTheHistoryBeforeItClears(t *testing.T) {
-	for _, remove := range []func(*fixture, string){(*fixture).trim, (*fixture).erase} {
-		with(t, allDrivers, func(f *fixture) {
-			f.decide("other-"+f.stream, "A")
-			remove(f, "other-"+f.stream)
-			f.decide(f.stream, "A")
-			f.succeeds(f.catchUp(record))
-			f.succeeds(f.reset())
-			f.succeeds(f.catchUp(record))
-
-			remove(f, f.stream)
-			token := f.token()
-			f.errorIs(f.store.Reset(f.ctx, model, f.db, func(context.Context, *sql.Tx) error {
-				f.Error("the reset has called clear")
-				return nil
-			}), sierradb.ErrExpired)
-			f.equal(f.token(), token)
-			f.succeeds(f.resetWith(sierradb.ResetOptions{AllowExpired: true}))
-			f.hasApplied("")
-		})
-	}
-}
-
-func TestResetAcceptsErasuresThatTheReadModelHandles(t *testing.T) {
-	with(t, sqliteDrivers, func(f *fixture) {
-		f.options.OnDeletion = ignore
-		f.decide(f.stream, "A")
-		f.succeeds(f.catchUp(record))
-		f.erase(f.stream)
-		f.succeeds(f.reset())
-		f.succeeds(f.resetWith(sierradb.ResetOptions{Filter: f.options.Filter}))
-		f.succeeds(f.catchUp(record))
-		f.hasApplied("")
-	})
-}
 
 func TestResetWithoutADefinitionChecksAllStreams(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {

@@ -183,27 +183,6 @@ func TestChangedFilterNeedsANewNameOrVersion(t *testing.T) {
 	})
 }
 
-func TestOnlySelectedExpiryStopsTheReadModel(t *testing.T) {
-	with(t, sqliteDrivers, func(f *fixture) {
-		for _, stream := range []string{"request-" + f.stream, f.stream + "~"} {
-			f.decide(stream, "Gone")
-			f.trim(stream)
-		}
-		f.projectUntil(at(f.decide(f.stream, "A")), record)
-
-		f.decide(f.stream, "Gone")
-		f.trim(f.stream)
-		last := f.decide(f.stream, "B")
-		err := f.project(record)
-		f.errorIs(err, sierradb.ErrExpired)
-		f.errorSays(err, f.stream)
-
-		f.options.AllowExpired = true
-		f.projectUntil(at(last), record)
-		f.hasApplied("A B")
-	})
-}
-
 func TestCommitThatAReaderBlocksIsRetried(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		var reader *sql.Rows

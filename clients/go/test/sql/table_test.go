@@ -63,6 +63,20 @@ func TestOnlyAResetAccountsForRowsBeforeTheFirstEvent(t *testing.T) {
 	})
 }
 
+func TestRowsThatAreRestoredBeforeTheFirstPageAreNotDoubled(t *testing.T) {
+	with(t, allDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		f.succeeds(f.catchUp(record))
+		f.execAtomically("DELETE FROM sierradb_read_models WHERE name = '"+model+"'", "DELETE FROM applied")
+		failure := errors.New("failure")
+		f.errorIs(f.catchUp(func(context.Context, *sql.Tx, sierradb.Event) error { return failure }), failure)
+
+		f.exec("INSERT INTO applied VALUES (0, 'A')")
+		f.failsAsProjection(f.catchUp(record), "the table applied has rows")
+		f.hasApplied("A")
+	})
+}
+
 func TestEmptiedOrMissingTableIsNoticed(t *testing.T) {
 	for change, want := range map[string]string{"DELETE FROM applied": "had rows", "DROP TABLE applied": "does not exist"} {
 		with(t, allDrivers, func(f *fixture) {
@@ -73,6 +87,9 @@ func TestEmptiedOrMissingTableIsNoticed(t *testing.T) {
 			f.failsAsProjection(f.catchUp(record), want)
 			f.decide(f.stream, "B")
 			f.failsAsProjection(<-ended, want)
+			if change == "DROP TABLE applied" {
+				f.failsAsProjection(f.reset(), want)
+			}
 
 			f.exec("CREATE TABLE IF NOT EXISTS applied " + columns)
 			f.succeeds(f.reset())
@@ -299,7 +316,9 @@ func TestFailedResetChangesNothing(t *testing.T) {
 func TestResetRepairsAPartlyStoredPageAndAChangedFilter(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		f.options.Filter.Version = 2
-		f.decide(f.stream, "A", "B", "C")
+		f.decide(f.stream, "A")
+		f.succeeds(f.catchUp(record))
+		f.decide(f.stream, "B", "C")
 		f.errorSays(f.catchUp(recordThen((*sql.Tx).Commit)), "transaction")
 		f.equal(f.token(), "incomplete.2")
 		f.succeeds(f.reset())
