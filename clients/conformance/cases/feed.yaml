@@ -30,7 +30,7 @@
     - writer.append: {stream: RUN-a, values: [a, b]}
     - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
     - reader.follow: {prefixes: [RUN-]}
-      expect: {error: Expired, mentions: allow_?expired, values: []}
+      expect: {error: Expired, mentions: "allow_?expired", values: []}
     - reader.follow: {prefixes: [RUN-], allowExpired: true}
       expect: {values: [b]}
 

@@ -56,6 +56,18 @@
     - database.values: entries
       expect: {values: [x]}
 
+- name: rows that are restored before the first event are not doubled
+  roles: *takeover
+  steps:
+    - *create
+    - first.append: {stream: RUN-a, values: [a, b]}
+    - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
+    - first.project: *model
+      expect: {error: Expired}
+    - database.execute: ["INSERT INTO entries VALUES ('RUN-a', 'a'), ('RUN-a', 'b')"]
+    - second.project: {<<: *model, allowExpired: true}
+      expect: {error: Projection, mentions: entries}
+
 - name: an emptied table is noticed, and reset rebuilds it
   roles: *takeover
   also: *java
@@ -164,6 +176,21 @@
     - database.values: entries
       expect: {values: [a]}
 
+- name: a read model ignores a trim of events that it has applied
+  roles: *each
+  also: *only-java
+  steps:
+    - *create
+    - model.append: {stream: RUN-a:TAG, values: [a]}
+    - model.project: *narrow
+    - model.append: {stream: RUN-other:TAG, values: [x]}
+    - store.command: [ETRIM, RUN-other:TAG, ALL, FORCE]
+    - store.command: [ETRIM, RUN-a:TAG, ALL, FORCE]
+    - model.append: {stream: RUN-a:TAG, values: [b]}
+    - model.project: *narrow
+    - database.values: entries
+      expect: {values: [a, b]}
+
 - name: reset keeps a read model whose events are trimmed, unless the application allows that
   roles: *takeover
   also: *java
@@ -255,3 +282,20 @@
     - first.project: *deleting
     - database.values: entries
       expect: {values: [b]}
+
+- name: onDeletion continues a read model that an erased event has stopped, and reset remembers that handler
+  roles: *takeover
+  steps:
+    - *create
+    - first.append: {stream: RUN-a, values: [a]}
+    - first.project: *model
+    - first.append: {stream: RUN-b, values: [b]}
+    - first.erase: {stream: RUN-b}
+    - first.project: *model
+      expect: {error: Expired, mentions: "erased event Added, version 0 of .?RUN-b.*on_?deletion"}
+    - first.project: {<<: *deleting, filterVersion: 1}
+    - second.reset: {name: RUN-model}
+      expect: {cleared: true}
+    - second.project: {<<: *deleting, filterVersion: 1}
+    - database.values: entries
+      expect: {values: [a]}

@@ -4,7 +4,7 @@
     - writer.append: {stream: RUN-a, values: [a, b, c]}
     - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
     - reader.read: {stream: RUN-a}
-      expect: {error: Trimmed, mentions: allow_?trimmed|ReadRemaining}
+      expect: {error: Trimmed, mentions: "allow_?trimmed|ReadRemaining"}
     - reader.read: {stream: RUN-a, allowTrimmed: true}
       expect: {values: [c]}
 

@@ -40,7 +40,7 @@
     - first.work: *work
       expect: {error: Expired, mentions: RUN-deleted, values: [a]}
     - second.work: *work
-      expect: {error: Expired, mentions: allow_?expired, values: []}
+      expect: {error: Expired, mentions: "allow_?expired", values: []}
     - second.work: {<<: *work, allowExpired: true}
       expect: {values: [b]}
 
