@@ -111,12 +111,8 @@ func (t *checkpointTx) queryRow(query string, args []any, columns ...any) error 
 // been faster.
 func (t *checkpointTx) insert(token string) error {
 	if !t.isFound {
-		_, err := t.tx.ExecContext(t.lease.ctx, fmt.Sprintf(createCheckpoints, t.table()))
-		if slices.Contains(duplicateStates, sqlState(err)) {
-			return errCheckpointMoved
-		}
-		if err != nil {
-			return t.classify(fmt.Errorf("creating the table %s: %w", t.table(), err))
+		if err := t.createTable(); err != nil {
+			return err
 		}
 	}
 	inserted, err := t.exec(insertCheckpoint, t.name, token)
@@ -128,6 +124,20 @@ func (t *checkpointTx) insert(token string) error {
 	}
 	_, err = t.exec(forgetDefinition, definitionPrefix+t.name) // which may have survived its token
 	return err
+}
+
+func (t *checkpointTx) createTable() error {
+	statement := fmt.Sprintf(createCheckpoints, t.table())
+	switch _, err := t.tx.ExecContext(t.lease.ctx, statement); {
+	case err == nil:
+		return nil
+	case slices.Contains(duplicateStates, sqlState(err)):
+		return errCheckpointMoved
+	case sqlState(err) == forbiddenState:
+		return projectionError("the user may not create the checkpoint table (%w). Add this to your migrations: %s", err, statement)
+	default:
+		return t.classify(fmt.Errorf("creating the table %s: %w", t.table(), err))
+	}
 }
 
 // lock locks out the other instances, and returns the token. Above READ COMMITTED, busy instances can make each wait

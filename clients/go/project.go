@@ -33,7 +33,8 @@ type ProjectOptions struct {
 	Tables []string
 
 	// OnDeletion receives the tombstones StreamErased and StreamTrimmed of the streams with the filter's prefixes. With
-	// this handler, erased events are no error. Adding or removing the handler changes the filter.
+	// this handler, erased events are no error. Adding or removing the handler changes the filter. Without prefixes,
+	// the user must be allowed to read the stream $erased.
 	OnDeletion ProjectHandler
 
 	// AllowExpired skips the events that expired or were erased before the read model reached them, instead of
@@ -141,6 +142,9 @@ type projection struct {
 
 // run returns the error that ends the projection.
 func (p *projection) run(ctx context.Context) error {
+	if err := p.requireDeletions(ctx); err != nil {
+		return err
+	}
 	err := p.advance(ctx)
 	if superseded, ok := err.(supersession); ok && !p.options.UntilCaughtUp {
 		return p.standBy(ctx, superseded)

@@ -20,6 +20,24 @@ func (e uncoveredRowsError) Error() string {
 		"twice. Restore the checkpoint, or call ResetWith with Tables and Filter", e.checkpoints, e.table)
 }
 
+// requireDeletions fails if the feed would silently omit the tombstones for OnDeletion. With prefixes, these tombstones
+// need no permission.
+func (p *projection) requireDeletions(ctx context.Context) error {
+	if p.options.OnDeletion == nil || len(p.options.Filter.Prefixes) > 0 {
+		return nil
+	}
+	_, err := p.feed.store.query(ctx, command{"ESCAN", tombstoneStream, "+", "-", "PARTITION_KEY", tombstoneKey(0), "COUNT", 1})
+	switch {
+	case !hasCode(err, "NOPERM"):
+		return err
+	case mentions(err, tombstoneStream):
+		return projectionError("OnDeletion cannot receive deletions: let the user read the stream %s, or set the "+
+			"filter's Prefixes", tombstoneStream)
+	default: // the user lacks only the command
+		return nil
+	}
+}
+
 // create stores the checkpoint of a read model whose tables are empty. A failure leaves no checkpoint table behind.
 // Only the first page stores the definition, because a definition without a position accepts rows.
 func (p *projection) create(ctx context.Context) error {

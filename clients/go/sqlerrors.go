@@ -36,6 +36,7 @@ const (
 	invalidCursorState   = "34000"
 	undefinedSchemaState = "3F000"
 	serializationState   = "40001"
+	forbiddenState       = "42501"
 	undefinedTableState  = "42P01"
 	abortedState         = "25P02"
 )

@@ -78,6 +78,31 @@ func TestDeletionsNeedNoPrefix(t *testing.T) {
 	})
 }
 
+// connectAs replaces the fixture's store with that of a new user.
+func (f *fixture) connectAs(rules ...any) {
+	name := rand.Text()
+	admin := f.client.WithTimeout(time.Minute)
+	must(admin.Do(f.ctx, append([]any{"ACL", "SETUSER", name, "on", ">secret"}, rules...)...).Result())
+	f.Cleanup(func() { must(admin.Do(context.Background(), "ACL", "DELUSER", name).Result()) })
+	store := must(sierradb.Connect(strings.Replace(f.url, "://", "://"+name+":secret@", 1)))
+	f.Cleanup(func() { f.succeeds(store.Close()) })
+	f.store = store
+}
+
+func TestDeletionsNeedAPrefixOrThePermissionToReadTheTombstones(t *testing.T) {
+	with(t, sqliteDrivers, func(f *fixture) {
+		f.decide(f.stream, "A")
+		f.erase(f.stream)
+		f.connectAs("+@all", "~"+f.stream+"*")
+		f.options.OnDeletion, f.options.AllowExpired = record, true // other tests trim their streams
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("StreamErased")
+
+		f.options.Filter.Prefixes, f.options.Filter.Version = nil, 1
+		f.failsAsProjection(f.catchUp(record), "let the user read the stream $erased")
+	})
+}
+
 func TestWaitFor(t *testing.T) {
 	with(t, allDrivers, func(f *fixture) {
 		timesOut := func(position sierradb.Position) {

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -233,16 +234,36 @@ func TestCheckpointInAnotherSchemaMovesWithTheStatementsOfTheError(t *testing.T)
 	})
 }
 
+// addRole returns a new role that may change the table applied, and has a privilege on the schema.
+func (f *fixture) addRole(schemaPrivilege string) string {
+	admin, role := f.db, "role_"+strings.ToLower(rand.Text())
+	if _, err := admin.Exec("CREATE ROLE " + role); err != nil {
+		f.Skip("needs the permission to create roles:", err)
+	}
+	f.Cleanup(func() { must(admin.Exec("DROP OWNED BY " + role + "; DROP ROLE " + role)) })
+	f.exec("GRANT " + role + " TO CURRENT_USER")
+	f.exec("GRANT " + schemaPrivilege + " ON SCHEMA " + f.value("SELECT current_schema()") + " TO " + role)
+	f.exec("GRANT ALL ON applied TO " + role)
+	return role
+}
+
+func TestUserWhoMayNotCreateTheCheckpointTableGetsTheStatement(t *testing.T) {
+	with(t, postgresDrivers, func(f *fixture) {
+		admin, role := f.db, f.addRole("USAGE")
+		f.reopen("role", role)
+		f.decide(f.stream, "A")
+		err := f.catchUp(record)
+		f.failsAsProjection(err, "may not create")
+		_, statement, _ := strings.Cut(fmt.Sprint(err), "migrations: ")
+		must(admin.Exec(statement + "; GRANT SELECT, INSERT, UPDATE ON sierradb_read_models TO " + role))
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("A")
+	})
+}
+
 func TestHandlerMayChooseItsRoleAndTenant(t *testing.T) {
 	with(t, postgresDrivers, func(f *fixture) {
-		admin, role := f.db, "role_"+strings.ToLower(rand.Text())
-		if _, err := admin.Exec("CREATE ROLE " + role); err != nil {
-			f.Skip("needs the permission to create roles:", err)
-		}
-		f.Cleanup(func() { must(admin.Exec("DROP OWNED BY " + role + "; DROP ROLE " + role)) })
-		f.exec("GRANT " + role + " TO CURRENT_USER")
-		f.exec("GRANT ALL ON SCHEMA " + f.value("SELECT current_schema()") + " TO " + role)
-		f.exec("GRANT ALL ON applied TO " + role)
+		admin, role := f.db, f.addRole("ALL")
 		f.exec("ALTER TABLE applied ENABLE ROW LEVEL SECURITY")
 		f.exec("CREATE POLICY tenant ON applied USING (current_setting('app.tenant')::int = 1)")
 		asTenant := func(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
