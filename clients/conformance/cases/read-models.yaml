@@ -57,7 +57,7 @@
       expect: {values: [x]}
 
 - name: rows that are restored before the first event are not doubled
-  roles: *takeover
+  roles: {first: [python, go], second: untyped, database: all}
   steps:
     - *create
     - first.append: {stream: RUN-a, values: [a, b]}

@@ -7,11 +7,11 @@ import shlex
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from pathlib import Path
 
 from cases import Run, load_runs
-from database import Database
+from database import Database, Postgres, in_sqlite
 from drivers import Driver
 from steps import Execution, StepFailure
 from store import Store
@@ -22,10 +22,10 @@ _LOG_LINES = 20
 
 
 class Suite:
-    def __init__(self, drivers: dict[str, Driver], store: Store, postgres_url: str, directory: Path) -> None:
+    def __init__(self, drivers: dict[str, Driver], store: Store, postgres: Postgres, directory: Path) -> None:
         self._drivers = drivers
         self._store = store
-        self._postgres_url = postgres_url
+        self._postgres = postgres
         self._directory = directory
 
     def run(self, runs: list[Run]) -> int:
@@ -40,21 +40,18 @@ class Suite:
         return failures
 
     def _passes(self, run_id: str, run: Run) -> bool:
-        database = self._create_database(run_id, run.roles.get("database"))
         try:
-            Execution(run, run_id, self._drivers, self._store, database).run()
+            with self._database(run_id, run.roles.get("database")) as database:
+                Execution(run, run_id, self._drivers, self._store, database).run()
             return True
         except StepFailure as failure:
             print(f"FAILED: {run.name}\n  {failure}\n", end="", flush=True)
             return False
-        finally:
-            if database:
-                database.close()
 
-    def _create_database(self, run_id: str, kind: str | None) -> Database | None:
+    def _database(self, run_id: str, kind: str | None) -> AbstractContextManager[Database | None]:
         if kind == "postgres":
-            return Database.in_postgres(self._postgres_url, run_id)
-        return Database.in_sqlite(self._directory, run_id) if kind else None
+            return self._postgres.lend(run_id)
+        return in_sqlite(self._directory, run_id) if kind else nullcontext()
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -90,7 +87,8 @@ def main() -> int:
         for language, command in commands.items():
             driver = Driver([*shlex.split(command), arguments.store], arguments.directory / f"{language}.log")
             drivers[language] = stack.enter_context(closing(driver))
-        failures = Suite(drivers, Store(arguments.store), postgres_url, arguments.directory).run(runs)
+        postgres = stack.enter_context(closing(Postgres(postgres_url)))
+        failures = Suite(drivers, Store(arguments.store), postgres, arguments.directory).run(runs)
     if failures:
         print_logs(drivers)
     print(f"conformance: {len(runs) - failures} of {len(runs)} runs passed in {time.monotonic() - start:.0f} seconds")

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -138,9 +139,10 @@ record ConsumerOperations(TypedEvents<Event> events, JsonNode request, ObjectNod
     private DataSource database() {
         URI url = URI.create(request.get("database").asText());
         PGSimpleDataSource database = new PGSimpleDataSource();
+        String query = Objects.requireNonNullElse(url.getRawQuery(), "");
         database.setUrl(
                 "jdbc:postgresql://%s:%d%s?%s"
-                        .formatted(url.getHost(), url.getPort(), url.getPath(), url.getRawQuery()));
+                        .formatted(url.getHost(), url.getPort(), url.getPath(), query));
         String[] login = url.getUserInfo().split(":", 2);
         database.setUser(login[0]);
         database.setPassword(login.length > 1 ? login[1] : null);
