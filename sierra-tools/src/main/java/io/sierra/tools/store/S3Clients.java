@@ -2,16 +2,12 @@ package io.sierra.tools.store;
 
 import io.sierra.storage.meta.WrongSettingException;
 import java.io.IOException;
-import java.time.Duration;
+import java.util.Map;
 import javax.net.ssl.TrustManager;
-import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.apache5.Apache5HttpClient;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -21,11 +17,6 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 /** Configures the AWS SDK for Amazon S3 and compatible servers. */
 final class S3Clients {
     private static final int MAX_ATTEMPTS = 6;
-
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-
-    /** Ends a stalled request. A busy server can take minutes to acknowledge a large upload. */
-    private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(3);
 
     /**
      * A larger upload waits for the store's consent. MinIO closes the connection of a rejected
@@ -39,43 +30,24 @@ final class S3Clients {
      * Returns a builder with the endpoint, region and credentials of the SDK's standard sources.
      */
     static S3ClientBuilder fromEnvironment() throws IOException {
-        S3ClientBuilder builder =
-                builder(
-                        System.getenv(S3TrustManagerFactory.VARIABLE),
-                        ProxyConfiguration.builder().build());
+        S3ClientBuilder builder = builder(System.getenv());
         try {
             builder.region(new DefaultAwsRegionProviderChain().getRegion());
         } catch (SdkException e) {
             throw new IOException("no S3 region is configured: set AWS_REGION", e);
         }
-        try (var credentials = DefaultCredentialsProvider.builder().build()) {
-            credentials.resolveCredentials();
-        } catch (SdkException e) {
-            throw new IOException(
-                    "no usable S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or"
-                            + " check the AWS profile or IAM role",
-                    e);
-        }
+        StsHttpService.register();
+        S3Credentials.requireAny(S3Credentials.STANDARD_SOURCES);
         return builder;
     }
 
-    /** Returns a builder that trusts the authorities in {@code caBundle}, or else those of Java. */
-    static S3ClientBuilder builder(@Nullable String caBundle, ProxyConfiguration proxy)
-            throws IOException {
-        return S3Client.builder().httpClientBuilder(httpClient(caBundle, proxy));
-    }
-
-    static Apache5HttpClient.Builder httpClient(@Nullable String caBundle, ProxyConfiguration proxy)
-            throws IOException {
-        TrustManager[] trust = S3TrustManagerFactory.of(caBundle);
-        boolean hasLogin =
-                proxy.host() != null && proxy.username() != null && proxy.password() != null;
-        return Apache5HttpClient.builder()
-                .proxyConfiguration(
-                        proxy.toBuilder().preemptiveBasicAuthenticationEnabled(hasLogin).build())
-                .connectionTimeout(CONNECT_TIMEOUT)
-                .socketTimeout(ATTEMPT_TIMEOUT)
-                .tlsTrustManagersProvider(() -> trust);
+    /** Returns a builder with the proxies and the certificate authorities of an environment. */
+    static S3ClientBuilder builder(Map<String, String> environment) throws IOException {
+        TrustManager[] trust =
+                S3TrustManagerFactory.of(environment.get(S3TrustManagerFactory.VARIABLE));
+        return S3Client.builder()
+                .httpClientBuilder(
+                        new S3HttpClient.Builder(new ProxyVariables(environment), trust));
     }
 
     static S3Client build(S3ClientBuilder builder) throws IOException {
@@ -88,8 +60,9 @@ final class S3Clients {
                 // Many compatible servers lack the newer checksums. Uploads carry Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                .overrideConfiguration(
-                        c -> c.retryStrategy(retries).apiCallAttemptTimeout(ATTEMPT_TIMEOUT));
+                .overrideConfiguration(c ->
+                        c.retryStrategy(retries)
+                                .apiCallAttemptTimeout(S3HttpClient.ATTEMPT_TIMEOUT));
         try {
             S3Client client = builder.build();
             if (client.serviceClientConfiguration().endpointOverride().isEmpty()) return client;

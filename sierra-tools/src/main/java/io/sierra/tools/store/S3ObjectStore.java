@@ -295,6 +295,9 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     private IOException failure(String verb, String key, SdkException cause) {
+        if (cause.getCause() instanceof WrongSettingException wrongSetting) {
+            return wrongSetting;
+        }
         String reason =
                 switch (cause) {
                     case NoSuchBucketException _ -> "the bucket " + bucket + " does not exist";

@@ -17,15 +17,14 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ServerSocketFactory;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 /** Uploads to a server that, like MinIO, rejects an upload without reading it. */
 @IntegrationTest
@@ -47,6 +45,7 @@ class S3HttpClientTest {
     @TempDir private Path directory;
     private final List<ServerSocket> servers = new ArrayList<>();
     private volatile boolean isFull;
+    private volatile boolean continuesAfterBody;
 
     private String listen(ServerSocketFactory sockets) throws IOException {
         ServerSocket server = sockets.createServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"));
@@ -62,11 +61,11 @@ class S3HttpClientTest {
         }
     }
 
-    private static ObjectStore open(
-            String endpoint, @Nullable Path bundle, ProxyConfiguration proxy) throws IOException {
+    private static ObjectStore open(String endpoint, Map<String, String> environment)
+            throws IOException {
         return S3ObjectStore.open(
                 "s3://backups/shop",
-                S3Server.clientBuilder(endpoint, bundle == null ? null : bundle.toString(), proxy),
+                S3Server.clientBuilder(endpoint, environment),
                 S3OutageRetrier.NONE);
     }
 
@@ -75,7 +74,7 @@ class S3HttpClientTest {
     void earlyRejection_keepsItsError(int lengthBytes) throws IOException {
         Path file = Files.write(directory.resolve("a"), new byte[lengthBytes]);
         String address = listen(ServerSocketFactory.getDefault());
-        try (ObjectStore store = open("http://" + address, null, S3Server.NO_PROXY)) {
+        try (ObjectStore store = open("http://" + address, Map.of())) {
             isFull = true;
             assertThatThrownBy(() -> store.put("a", file))
                     .hasMessageContaining("XMinioAdminBucketQuotaExceeded")
@@ -94,10 +93,11 @@ class S3HttpClientTest {
                         + listen(
                                 identity.clientContext(List.of(identity)).getServerSocketFactory());
 
-        assertThatThrownBy(() -> open(endpoint, null, S3Server.NO_PROXY))
+        assertThatThrownBy(() -> open(endpoint, Map.of()))
                 .isNotInstanceOf(StorageUnavailableException.class)
                 .hasMessageContainingAll("is not trusted", "AWS_CA_BUNDLE");
-        try (ObjectStore store = open(endpoint, identity.certificate(), S3Server.NO_PROXY)) {
+        try (ObjectStore store =
+                open(endpoint, Map.of("AWS_CA_BUNDLE", identity.certificate().toString()))) {
             assertThat(store.create("small", new byte[1])).isTrue();
             assertThat(store.create("large", new byte[LARGE_BYTES])).isTrue();
             isFull = true;
@@ -122,14 +122,9 @@ class S3HttpClientTest {
     @Test
     void largeUpload_usesTheProxyOfTheOtherRequests() throws IOException {
         String endpoint = "http://" + listen(ServerSocketFactory.getDefault());
-        ProxyConfiguration proxy =
-                S3Server.NO_PROXY.toBuilder()
-                        .endpoint(URI.create(endpoint))
-                        .username("a")
-                        .password("b")
-                        .build();
+        var proxy = Map.of("HTTP_PROXY", endpoint.replace("//", "//a:%62@"));
 
-        try (ObjectStore store = open(endpoint, null, proxy)) {
+        try (ObjectStore store = open(endpoint, proxy)) {
             assertThat(store.create("a", new byte[LARGE_BYTES])).isTrue();
         }
 
@@ -137,6 +132,50 @@ class S3HttpClientTest {
                 .hasSize(2)
                 .allMatch(head -> head.getFirst().contains(" " + endpoint + "/backups"))
                 .allMatch(head -> head.contains("proxy-authorization: basic ytpi"));
+    }
+
+    @Test
+    void httpsRequest_asksTheHttpsProxyForATunnel() throws IOException {
+        String proxy = listen(ServerSocketFactory.getDefault());
+        var request =
+                SdkHttpRequest.builder().uri("https://" + proxy).method(SdkHttpMethod.GET).build();
+        var proxies = new ProxyVariables(Map.of("HTTPS_PROXY", "a:b@" + proxy));
+
+        try (var client = new S3HttpClient.Builder(proxies, null).build()) {
+            var call = client.prepareRequest(HttpExecuteRequest.builder().request(request).build());
+            assertThatThrownBy(call::call)
+                    .as("the tunnel is closed")
+                    .isInstanceOf(IOException.class);
+        }
+
+        assertThat(requests.getFirst())
+                .startsWith("connect " + proxy + " http/1.1")
+                .contains("proxy-authorization: basic ytpi");
+    }
+
+    @Test
+    void invalidProxy_isNoOutage() throws IOException {
+        String endpoint = "http://" + listen(ServerSocketFactory.getDefault());
+
+        assertThatThrownBy(() -> open(endpoint, Map.of("HTTP_PROXY", "socks5://127.0.0.1")))
+                .isInstanceOf(WrongSettingException.class)
+                .hasMessageStartingWith("HTTP_PROXY must be like");
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void lateContinue_doesNotHideTheReply() throws IOException {
+        String endpoint = "http://" + listen(ServerSocketFactory.getDefault());
+        continuesAfterBody = true;
+
+        try (ObjectStore store = open(endpoint, Map.of())) {
+            assertThat(store.create("a", new byte[LARGE_BYTES])).isTrue();
+        }
+
+        assertThat(requests)
+                .filteredOn(head -> head.contains("expect: 100-continue"))
+                .as("no retry")
+                .hasSize(1);
     }
 
     @Test
@@ -150,7 +189,7 @@ class S3HttpClientTest {
                         .putHeader("Expect", "100-continue")
                         .putHeader("Content-Length", "1")
                         .build();
-        try (var client = S3Clients.httpClient(null, S3Server.NO_PROXY).build()) {
+        try (var client = new S3HttpClient.Builder(new ProxyVariables(Map.of()), null).build()) {
             var upload =
                     client.prepareRequest(
                             HttpExecuteRequest.builder()
@@ -186,15 +225,24 @@ class S3HttpClientTest {
             reply(socket, 400, "<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>");
             return;
         }
-        if (head.contains("expect: 100-continue")) {
-            socket.getOutputStream().write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(ISO_8859_1));
+        if (!continuesAfterBody) {
+            sendContinue(socket, head);
         }
         for (String header : head) {
             if (header.startsWith("content-length: ")) {
                 var _ = in.skip(Long.parseLong(header.substring(header.indexOf(' ') + 1)));
             }
         }
+        if (continuesAfterBody) {
+            sendContinue(socket, head);
+        }
         reply(socket, 200, "<Result><UploadId>u</UploadId></Result>");
+    }
+
+    private static void sendContinue(Socket socket, List<String> head) throws IOException {
+        if (head.contains("expect: 100-continue")) {
+            socket.getOutputStream().write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(ISO_8859_1));
+        }
     }
 
     private static void reply(Socket socket, int status, String body) throws IOException {

@@ -12,11 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -24,12 +22,6 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 /** SeaweedFS on the loopback interface, with static credentials and the bucket {@link #BUCKET}. */
 public final class S3Server implements AutoCloseable {
     public static final String BUCKET = "backups";
-
-    static final ProxyConfiguration NO_PROXY =
-            ProxyConfiguration.builder()
-                    .useSystemPropertyValues(false)
-                    .useEnvironmentVariableValues(false)
-                    .build();
 
     private final int firstPort = TestPorts.forNodes(SeaweedFsProcess.PORTS);
     private final SeaweedFsProcess process;
@@ -67,13 +59,12 @@ public final class S3Server implements AutoCloseable {
     }
 
     static S3ClientBuilder clientBuilder(int port) throws IOException {
-        return clientBuilder("http://127.0.0.1:" + port, /* caBundle= */ null, NO_PROXY);
+        return clientBuilder("http://127.0.0.1:" + port, Map.of());
     }
 
-    static S3ClientBuilder clientBuilder(
-            String endpoint, @Nullable String caBundle, ProxyConfiguration proxy)
+    static S3ClientBuilder clientBuilder(String endpoint, Map<String, String> environment)
             throws IOException {
-        return S3Clients.builder(caBundle, proxy)
+        return S3Clients.builder(environment)
                 .endpointOverride(URI.create(endpoint))
                 .region(Region.US_EAST_1)
                 .credentialsProvider(
