@@ -20,7 +20,8 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # The next scheduled run continues the work of a failed run.
+      # The next scheduled run continues the work of a run that has failed or has reached its deadline.
+      activeDeadlineSeconds: 21600
       backoffLimit: 0
       template:
         metadata:

@@ -1,7 +1,6 @@
 package io.sierra.backup;
 
 import io.sierra.backup.targets.BackupId;
-import io.sierra.backup.targets.CorruptBackupTargetException;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -23,9 +22,7 @@ public final class DeltaChain {
     /** Starts at a base, and passes the base's checkpoint to the sink. */
     public DeltaChain(DeltaLog log, String baseId, BackupEventSink sink) throws IOException {
         DeltaLog.Stored entry = log.read(BackupId.deltaOf(baseId));
-        if (!entry.delta().baseId().equals(baseId)) {
-            throw new CorruptBackupTargetException("the log does not belong to base " + baseId);
-        }
+        entry.delta().requireBase(baseId);
         var _ = log.replay(entry, sink);
         this.log = log;
         this.last = entry.delta();

@@ -1,6 +1,7 @@
 package io.sierra.backup;
 
 import io.sierra.backup.targets.BackupId;
+import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
@@ -106,6 +107,12 @@ public record DeltaHeader(
     /** Returns the id of a base that ends with this entry. */
     public String baseId() {
         return BackupId.ofBase(millis, number);
+    }
+
+    void requireBase(String id) throws CorruptBackupTargetException {
+        if (!baseId().equals(id)) {
+            throw new CorruptBackupTargetException("the log does not belong to base " + id);
+        }
     }
 
     boolean continuesChain() {

@@ -209,6 +209,18 @@ public final class DeltaLog {
         }
     }
 
+    /** Throws if the log ends with the start of another chain than that of the newest base. */
+    void requireNoChainAfter(long baseNumber) throws IOException {
+        Optional<DeltaHeader> start =
+                newestAfter(baseNumber, delta -> delta.kind() != DeltaHeader.Kind.FENCE)
+                        .filter(delta -> !delta.continuesChain());
+        if (start.isPresent()) {
+            throw new CorruptBackupTargetException(
+                    describe(start.get().number())
+                            + " belongs to a base whose manifest was lost or never completed");
+        }
+    }
+
     /** Returns the number of the first entry after {@code number}, or -1. */
     long firstNumberAfter(long number) throws IOException {
         return search(number, /* findsLast= */ false);

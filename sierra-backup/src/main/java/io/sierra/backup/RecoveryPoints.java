@@ -254,15 +254,7 @@ public final class RecoveryPoints {
                 new DeltaChain(log, bases.get(i), BackupEventSink.DISCARD)
                         .replay(until, BackupEventSink.DISCARD, _ -> {});
                 if (until == Long.MAX_VALUE) {
-                    log.newestAfter(
-                                    BackupId.deltaOf(bases.get(i)),
-                                    delta -> delta.kind() != DeltaHeader.Kind.FENCE)
-                            .filter(delta -> !delta.continuesChain())
-                            .ifPresent(start ->
-                                    problems.add(
-                                            log.describe(start.number())
-                                                    + " belongs to a base whose manifest was lost"
-                                                    + " or never completed"));
+                    log.requireNoChainAfter(BackupId.deltaOf(bases.get(i)));
                 }
             } catch (CorruptBackupTargetException e) {
                 if (target.baseIds().contains(bases.get(i))) { // not pruned in the meantime
@@ -271,6 +263,29 @@ public final class RecoveryPoints {
             }
         }
         return problems;
+    }
+
+    /**
+     * Verifies that the deltas after the newest base lead to the newest recovery point.
+     *
+     * @param earlier the result of the previous call
+     * @throws CorruptBackupTargetException if a delta is missing or corrupt
+     */
+    public DeltaListing verifyAfter(BackupManifest base, Optional<DeltaListing> earlier)
+            throws IOException {
+        long first = BackupId.deltaOf(base.id());
+        long last =
+                log.newestAfter(first, DeltaHeader::continuesChain)
+                        .map(DeltaHeader::number)
+                        .orElse(first);
+        DeltaListing listing = DeltaListing.of(log, first, last + 1);
+        long next = earlier.isPresent() ? earlier.get().firstUnverified(log, first) : first + 1;
+        DeltaHeader start = entryOf(base.id()).orElse(DeltaHeader.replacing(base));
+        start.requireBase(base.id());
+        new DeltaChain(log, next == first + 1 ? start : log.read(next - 1).delta())
+                .replay(Long.MAX_VALUE, BackupEventSink.DISCARD, _ -> {});
+        log.requireNoChainAfter(first);
+        return listing;
     }
 
     /** Estimates the size of the deltas between a backup and the next base. */

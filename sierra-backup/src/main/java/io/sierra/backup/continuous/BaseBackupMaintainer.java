@@ -11,6 +11,7 @@ import io.sierra.backup.BackupWriter;
 import io.sierra.backup.DeltaChain;
 import io.sierra.backup.DeltaCursor;
 import io.sierra.backup.DeltaHeader;
+import io.sierra.backup.DeltaListing;
 import io.sierra.backup.DeltaLog;
 import io.sierra.backup.ManifestCache;
 import io.sierra.backup.RecoveryPoints;
@@ -49,9 +50,7 @@ final class BaseBackupMaintainer {
     private boolean isLagging;
 
     /** Null before the first check, which follows a replay of the whole chain. */
-    private @Nullable CheckedDeltas checked;
-
-    private record CheckedDeltas(long first, long end, DeltaLog.Summary objects) {}
+    private @Nullable DeltaListing checked;
 
     BaseBackupMaintainer(
             BackupTargetLocation location,
@@ -163,23 +162,18 @@ final class BaseBackupMaintainer {
      * Reads the new deltas, or all deltas of the base if a listing shows a change to older deltas.
      */
     private void checkDeltas(long first, long end) throws IOException {
-        DeltaLog.Summary objects = log.summarize(first, end);
+        DeltaListing listing = DeltaListing.of(log, first, end);
         if (checked != null) {
-            boolean isUnchanged =
-                    checked.first == first
-                            && log.summarize(first, checked.end).equals(checked.objects);
             List<String> problems = new ArrayList<>();
             var _ = log.read(first);
-            try (DeltaCursor cursor =
-                    new DeltaCursor(
-                            log, isUnchanged ? Math.max(first + 1, checked.end) : first + 1)) {
+            try (DeltaCursor cursor = new DeltaCursor(log, checked.firstUnverified(log, first))) {
                 cursor.salvageChain(end, BackupEventSink.DISCARD, problems::add);
             }
             if (!problems.isEmpty()) {
                 throw new CorruptBackupTargetException(problems.getFirst());
             }
         }
-        checked = new CheckedDeltas(first, end, objects);
+        checked = listing;
     }
 
     private void fold(BackupTarget target, DeltaHeader checkpoint) throws IOException {

@@ -50,6 +50,7 @@ public final class BaseBackupCopier implements AutoCloseable {
             throw new IOException(
                     device.describe("") + " already holds a store: specify an empty directory");
         }
+        StandbyOwnerCheck.requireSameStore(device, source, manifest);
         this.source = source;
         this.manifest = manifest;
         this.untilMillis = untilMillis;

@@ -78,7 +78,7 @@ public record RestoreDirectory(Device device) {
         return kept;
     }
 
-    private static Set<SegmentCopy> openSegmentsOf(BackupManifest backup) {
+    static Set<SegmentCopy> openSegmentsOf(BackupManifest backup) {
         return IntStream.range(0, backup.store().bucketCount())
                 .mapToObj(backup::segmentsOf)
                 .filter(copies -> !copies.isEmpty())

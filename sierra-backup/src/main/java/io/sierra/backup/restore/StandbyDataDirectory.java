@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
  * directory, which finds most segments {@linkplain StandbySegmentSet already downloaded and
  * indexed}.
  *
- * <p>Because a standby has no position in the deltas, it needs no special handling when they are
- * merged or pruned, or when another store takes over the backup target.
+ * <p>Because a standby only verifies the deltas, it needs no special handling when they are merged
+ * or pruned, or when another store takes over the backup target.
  *
  * @param device a directory from {@link RestoreDirectory#open}
  */
@@ -49,6 +49,8 @@ public record StandbyDataDirectory(
     /**
      * Brings the directory up to date with the newest base. An older base is no substitute, because
      * it may hold erased content. After a failure, the next run continues the work.
+     *
+     * @throws IOException also after a complete update, if the promotion would fail
      */
     public Status prepare(Instant now) throws IOException {
         RecoveryPoints points = new RecoveryPoints(source);
@@ -56,6 +58,8 @@ public record StandbyDataDirectory(
         Instant recoveryPoint = points.newest().orElse(Instant.parse(base.finishedAt()));
         try (BaseBackupCopier copy =
                 new BaseBackupCopier(source, base, Long.MAX_VALUE, device, settings, listener)) {
+            PromotionForecast forecast = new PromotionForecast(source, base, device);
+            forecast.checkTarget();
             copy.scrub(now.toEpochMilli());
             if (settings.compresses() && hasSpaceToCompress(base)) {
                 copy.prepared().requireCompression();
@@ -67,7 +71,10 @@ public record StandbyDataDirectory(
                     (segments, _) -> {
                         int downloaded = copyAndRecord(segments, base, now);
                         segments.finishPreparation(copy.deltaBytes());
+                        forecast.recordVerifiedDeltas();
                         requireNoLoss(base, segments.losses());
+                        forecast.checkSpace(copy.deltaBytes());
+                        forecast.requireSuccess();
                         return new Status(
                                 base,
                                 recoveryPoint,

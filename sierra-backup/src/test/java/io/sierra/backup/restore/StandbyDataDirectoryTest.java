@@ -384,16 +384,22 @@ final class StandbyDataDirectoryTest {
         standby.prepare();
         standby.disk.setUsableBytes(1 << 20);
 
-        assertThat(standby.prepare().downloadedSegments()).isZero();
+        assertFailsForSpaceWithoutDownloads();
     }
 
     @Test
     void diskThatIsTooFullToCompress_causesNoDownloadWithoutNews() throws IOException {
         standby.settings = COMPRESSED;
         standby.disk.setUsableBytes(3 << 20);
-        standby.prepare();
+        assertThatThrownBy(standby::prepare).hasMessageContaining("the promotion needs");
 
-        assertThat(standby.prepare().downloadedSegments()).isZero();
+        assertFailsForSpaceWithoutDownloads();
+    }
+
+    private void assertFailsForSpaceWithoutDownloads() {
+        watchTarget();
+        assertThatThrownBy(standby::prepare).hasMessageContaining("the promotion needs");
+        assertThat(downloaded).isEmpty();
     }
 
     @Test

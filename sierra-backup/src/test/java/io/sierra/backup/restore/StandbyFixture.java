@@ -11,6 +11,7 @@ import io.sierra.backup.EventBackup;
 import io.sierra.backup.ExpiryBackupRestoreTest;
 import io.sierra.backup.FaultyObjectStore;
 import io.sierra.backup.RecoveryPoints;
+import io.sierra.backup.UnreadablePartitionException;
 import io.sierra.backup.continuous.ContinuousBackup;
 import io.sierra.backup.continuous.ContinuousBackupOptions;
 import io.sierra.protocol.reply.AppendResult;
@@ -41,10 +42,6 @@ import java.util.UUID;
 final class StandbyFixture implements AutoCloseable {
     static final Duration RETENTION = Duration.ofDays(3);
 
-    private static final StoreMetadata STORE =
-            StoreMetadata.ofEvents(
-                    new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
-
     Instant now = Instant.parse("2027-01-05T09:00:00Z");
     final FaultyObjectStore bucket = new FaultyObjectStore(() -> now);
     final List<String> warnings = new ArrayList<>();
@@ -53,9 +50,13 @@ final class StandbyFixture implements AutoCloseable {
     MemoryDevice disk = new MemoryDevice();
     MemoryDevice cold = RestoreFixture.coldStorage();
 
+    /** True while the backup cannot read the store's partition. */
+    boolean isUnreadable;
+
     /** The free space of the standby's disk, or 0 for plenty. */
     private long usableBytes;
 
+    private final StoreMetadata meta;
     private final BackupTargetLocation location;
     private UUID history = new UUID(0, 1);
     private final BackupListener listener =
@@ -67,6 +68,15 @@ final class StandbyFixture implements AutoCloseable {
             };
 
     StandbyFixture(Path staging) throws IOException {
+        this(staging, new UUID(0x7000, Long.MIN_VALUE));
+    }
+
+    static StandbyFixture ofAnotherStore(Path staging) throws IOException {
+        return new StandbyFixture(staging, new UUID(0x7001, Long.MIN_VALUE));
+    }
+
+    private StandbyFixture(Path staging, UUID storeId) throws IOException {
+        meta = StoreMetadata.ofEvents(storeId, 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
         location = BackupTargetLocation.ofBucket(bucket, staging);
         store.fill(1);
     }
@@ -131,6 +141,16 @@ final class StandbyFixture implements AutoCloseable {
         EventBackup.Source source =
                 new ExpiryBackupRestoreTest.ServerSource(store.store) {
                     @Override
+                    public void read(
+                            int partitionId, long first, long end, EventBackup.Receiver receiver)
+                            throws IOException {
+                        if (isUnreadable) {
+                            throw new UnreadablePartitionException("injected");
+                        }
+                        super.read(partitionId, first, end, receiver);
+                    }
+
+                    @Override
                     public EventBackup.Cut cutAgain() {
                         return new EventBackup.Cut(
                                 Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
@@ -142,7 +162,7 @@ final class StandbyFixture implements AutoCloseable {
         ContinuousBackup backup = new ContinuousBackup(location, options, () -> now, _ -> {});
         do {
             now = now.plusSeconds(1);
-            backup.advance(STORE, history, source, BackupListener.NONE);
+            backup.advance(meta, history, source, BackupListener.NONE);
             now = now.plusSeconds(1);
         } while (!backup.maintain(Runnable::run, BackupListener.NONE));
         return now;
