@@ -56,33 +56,41 @@ public record StandbyDataDirectory(
         RecoveryPoints points = new RecoveryPoints(source);
         BackupManifest base = points.startOf(Optional.empty());
         Instant recoveryPoint = points.newest().orElse(Instant.parse(base.finishedAt()));
+        PromotionForecast forecast = new PromotionForecast(source, base, device);
+        Status status;
         try (BaseBackupCopier copy =
                 new BaseBackupCopier(source, base, Long.MAX_VALUE, device, settings, listener)) {
-            PromotionForecast forecast = new PromotionForecast(source, base, device);
             forecast.checkTarget();
-            copy.scrub(now.toEpochMilli());
-            if (settings.compresses() && hasSpaceToCompress(base)) {
-                copy.prepared().requireCompression();
-            }
-            return copy.run(
-                    new HashMap<>(),
-                    /* salvages= */ false,
-                    /* erasures= */ _ -> true,
-                    (segments, _) -> {
-                        int downloaded = copyAndRecord(segments, base, now);
-                        segments.finishPreparation(copy.deltaBytes());
-                        forecast.recordVerifiedDeltas();
-                        requireNoLoss(base, segments.losses());
-                        forecast.checkSpace(copy.deltaBytes());
-                        forecast.requireSuccess();
-                        return new Status(
-                                base,
-                                recoveryPoint,
-                                copy.deltaBytes(),
-                                downloaded,
-                                segments.coldDirectory());
-                    });
+            status = update(copy, base, recoveryPoint, now);
         }
+        forecast.recordVerifiedDeltas();
+        forecast.checkSpace(status.deltaBytes());
+        forecast.requireSuccess();
+        return status;
+    }
+
+    private Status update(
+            BaseBackupCopier copy, BackupManifest base, Instant recoveryPoint, Instant now)
+            throws IOException {
+        copy.scrub(now.toEpochMilli());
+        if (settings.compresses() && hasSpaceToCompress(base)) {
+            copy.prepared().requireCompression();
+        }
+        return copy.run(
+                new HashMap<>(),
+                /* salvages= */ false,
+                /* erasures= */ _ -> true,
+                (segments, _) -> {
+                    int downloaded = copyAndRecord(segments, base, now);
+                    segments.finishPreparation(copy.deltaBytes());
+                    requireNoLoss(base, segments.losses());
+                    return new Status(
+                            base,
+                            recoveryPoint,
+                            copy.deltaBytes(),
+                            downloaded,
+                            segments.coldDirectory());
+                });
     }
 
     /** Without this space, each run would download the uncompressed segments again. */
