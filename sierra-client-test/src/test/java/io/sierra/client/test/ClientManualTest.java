@@ -350,8 +350,14 @@ class ClientManualTest {
             Execution<BigDecimal> done = orders.execute(key, BigDecimal.class, pay);
             System.out.println(done.repeated() ? "already paid" : "paid: " + done.result());
             assertThat(done.result()).isZero();
-            assertThat(orders.execute(key, Void.class, _ -> null).repeated()).isTrue();
+            assertThat(executeWithoutResult(orders, key).repeated()).isTrue();
         }
+    }
+
+    @SuppressWarnings("NullAway") // Void.class makes it infer a result that is never null
+    private static Execution<Void> executeWithoutResult(
+            TypedEvents<OrderEvent> orders, RequestKey key) {
+        return orders.execute(key, Void.class, _ -> null);
     }
 
     private final AtomicReference<String> savedPositions = new AtomicReference<>();

@@ -3,6 +3,7 @@ package io.sierra.client.test;
 import io.sierra.client.SierraClient;
 import io.sierra.server.testing.RealServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /** An empty store with a client, for tests that run against both kinds of store. */
@@ -27,7 +28,7 @@ final class StoreUnderTest implements AutoCloseable {
             port = Integer.parseInt(server.address().replaceFirst(".*:", ""));
             stopper = server::close;
         }
-        address = new InetSocketAddress("127.0.0.1", port);
+        address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port);
         client = TestStore.open("127.0.0.1:" + port);
     }
 
