@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Queue;
 import java.util.Random;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 /** Proxies that inject faults into a data source, such as a connection loss during a commit. */
@@ -38,6 +39,21 @@ final class FaultyDatabase {
                     hook.run();
                     return call.run();
                 });
+    }
+
+    /** Returns a data source that reports the name of each method called on its connections. */
+    static DataSource observed(DataSource database, Consumer<String> listener) {
+        return proxy(
+                DataSource.class,
+                database,
+                (_, open) ->
+                        proxy(
+                                Connection.class,
+                                (Connection) open.run(),
+                                (method, call) -> {
+                                    listener.accept(method);
+                                    return call.run();
+                                }));
     }
 
     /** Returns a data source whose connections have this isolation level. */

@@ -2,6 +2,7 @@ package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.Appended;
@@ -32,8 +33,11 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,12 +69,14 @@ class TimeOrderTest {
         record Paid(String payment) implements NewEvent {}
     }
 
+    private final String kind;
     private final DataSource database;
     private final List<String> streams = new ArrayList<>();
     private final List<Appended> appended = new ArrayList<>();
     private SierraClient client = TestStore.open(/* nodes= */ null);
 
     TimeOrderTest(String kind) throws IOException, SQLException {
+        this.kind = kind;
         database = TestDatabases.open(kind);
         TestDatabases.run(database, "CREATE TABLE seen (place INT PRIMARY KEY, stream TEXT)");
     }
@@ -144,6 +150,34 @@ class TimeOrderTest {
             awaitAll(other);
         }
         assertThat(seen()).isEqualTo(streams);
+    }
+
+    @Test
+    void transaction_needsNoStatementForEachPartition() {
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
+        Map<Thread, Integer> sinceHandler = new ConcurrentHashMap<>();
+        List<Integer> statements = new CopyOnWriteArrayList<>();
+        DataSource observed =
+                FaultyDatabase.observed(
+                        database,
+                        method -> {
+                            Thread thread = Thread.currentThread();
+                            if (method.equals("prepareStatement")) {
+                                sinceHandler.computeIfPresent(thread, (_, count) -> count + 1);
+                            } else if (method.equals("commit")
+                                    && sinceHandler.containsKey(thread)) {
+                                statements.add(sinceHandler.remove(thread));
+                            }
+                        });
+        place(200);
+
+        try (Subscription running =
+                ordered()
+                        .intoSql(observed, (_, _) -> sinceHandler.put(Thread.currentThread(), 0))) {
+            awaitAll(running);
+        }
+
+        assertThat(statements).isNotEmpty().allMatch(count -> count < 10);
     }
 
     @Test

@@ -8,13 +8,16 @@ import io.sierra.client.RefusedException;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.projection.SqlCheckpointStore.Move;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -388,17 +391,31 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         Map<Integer, AnchoredCheckpoint> ends = transaction.run(changes);
         // Update the checkpoints last, because a handler statement may have ended the
         // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
-        for (PartitionQueue queue : queues) {
-            AnchoredCheckpoint end = ends.get(queue.partition);
-            // After a rewind, the position can match although another instance has parked a stream.
-            if (end != null
-                    && !(moveUnchecked(queue, queue.stored(), end, changes)
-                            && queue.parked.containsAll(changes.parkedStreams(queue.partition)))) {
-                throw new CheckpointMovedException();
-            }
+        List<PartitionQueue> moved =
+                queues.stream().filter(queue -> ends.containsKey(queue.partition)).toList();
+        List<Move> moves = new ArrayList<>();
+        for (PartitionQueue queue : moved) {
+            AnchoredCheckpoint end = Objects.requireNonNull(ends.get(queue.partition));
+            moves.add(new Move(queue.partition, queue.stored(), end));
+        }
+        if (!changes.moveAll(moves) || !knowParkedStreams(moved, changes)) {
+            throw new CheckpointMovedException();
         }
         requireSameSelections(queues, changes);
         return ends;
+    }
+
+    /** After a rewind, a position can match although another instance has parked a stream. */
+    private static boolean knowParkedStreams(
+            List<PartitionQueue> queues, SqlCheckpointStore.SqlOperations changes)
+            throws SQLException {
+        IntSummaryStatistics partitions =
+                queues.stream().mapToInt(queue -> queue.partition).summaryStatistics();
+        Map<Integer, List<String>> parked =
+                changes.parkedStreams(partitions.getMin(), partitions.getMax());
+        return queues.stream()
+                .allMatch(queue ->
+                        queue.parked.containsAll(parked.getOrDefault(queue.partition, List.of())));
     }
 
     /** Rolls a transaction back because another instance has moved the checkpoint. */

@@ -14,21 +14,31 @@ import io.sierra.client.internal.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps checkpoints, event selections and parked events in the application's database. */
 public final class SqlCheckpointStore implements CheckpointStore {
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
+    private static final String MOVE =
+            "UPDATE sierra_positions SET next_sequence = ?" + WHERE + " AND next_sequence = ?";
+    private static final String UPDATE_TEXT =
+            "UPDATE sierra_selections SET selection = ? WHERE processor = ?";
 
     private static final Table[] TABLES = {
         Table.SIERRA_POSITIONS, Table.SIERRA_PARKED, Table.SIERRA_SELECTIONS
     };
+
+    /** The change of a partition's checkpoint from an expected position. */
+    record Move(int partition, long from, AnchoredCheckpoint to) {}
 
     private final SqlDatabase database;
     private final String processor;
@@ -181,7 +191,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         }
 
         private void updateText(String key, String text) throws SQLException {
-            update("UPDATE sierra_selections SET selection = ? WHERE processor = ?", text, key);
+            update(UPDATE_TEXT, text, key);
         }
 
         private void lockText(String key) throws SQLException {
@@ -274,15 +284,41 @@ public final class SqlCheckpointStore implements CheckpointStore {
             if (from == to) { // MySQL drivers may count only changed rows
                 return position(partition, " FOR UPDATE") == from;
             }
-            return update(
-                            "UPDATE sierra_positions SET next_sequence = ?"
-                                    + WHERE
-                                    + " AND next_sequence = ?",
-                            to,
-                            processor,
-                            partition,
-                            from)
-                    == 1;
+            return update(MOVE, to, processor, partition, from) == 1;
+        }
+
+        /**
+         * Compares and sets several checkpoints with their anchors, in order. Returns false if one
+         * has another position; the transaction must then be rolled back.
+         */
+        boolean moveAll(List<Move> moves) throws SQLException {
+            if (moves.size() > 1 && dialect.countsBatchedUpdates()) {
+                return moveInBatches(moves);
+            }
+            for (Move move : moves) {
+                if (!move(move.partition(), move.from(), move.to().position())) {
+                    return false;
+                }
+                setAnchor(move.partition(), move.to());
+            }
+            return true;
+        }
+
+        /** Takes two round trips, although a transaction in time order moves most checkpoints. */
+        private boolean moveInBatches(List<Move> moves) throws SQLException {
+            List<List<Object>> positions = new ArrayList<>();
+            List<List<Object>> anchors = new ArrayList<>();
+            for (Move move : moves) {
+                positions.add(
+                        List.of(move.to().position(), processor, move.partition(), move.from()));
+                anchors.add(List.of(move.to().toString(), anchorKey(move.partition())));
+            }
+            int[] changed = SqlDatabase.updateEach(connection, MOVE, positions);
+            if (Arrays.stream(changed).anyMatch(rows -> rows != 1)) {
+                return false;
+            }
+            var unused = SqlDatabase.updateEach(connection, UPDATE_TEXT, anchors);
+            return true;
         }
 
         /**
@@ -384,10 +420,19 @@ public final class SqlCheckpointStore implements CheckpointStore {
             return select("", processor);
         }
 
-        /** Returns the streams that have parked events in a partition. */
-        List<String> parkedStreams(int partition) throws SQLException {
-            String sql = "SELECT DISTINCT stream FROM sierra_parked" + WHERE;
-            return query(row -> row.getString(1), sql, processor, partition);
+        /** Returns the streams that have parked events, for an inclusive range of partitions. */
+        Map<Integer, List<String>> parkedStreams(int firstPartition, int lastPartition)
+                throws SQLException {
+            String sql =
+                    "SELECT DISTINCT partition_id, stream FROM sierra_parked"
+                            + " WHERE processor = ? AND partition_id BETWEEN ? AND ?";
+            RowMapper<Map.Entry<Integer, String>> parked =
+                    row -> Map.entry(row.getInt(1), row.getString(2));
+            return query(parked, sql, processor, firstPartition, lastPartition).stream()
+                    .collect(
+                            Collectors.groupingBy(
+                                    Map.Entry::getKey,
+                                    Collectors.mapping(Map.Entry::getValue, Collectors.toList())));
         }
 
         @Override

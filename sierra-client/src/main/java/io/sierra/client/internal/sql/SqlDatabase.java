@@ -380,6 +380,18 @@ public final class SqlDatabase {
         }
     }
 
+    /** Executes an update statement once for each list of values, as a JDBC batch. */
+    public static int[] updateEach(Connection connection, String sql, List<List<Object>> rows)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (List<Object> values : rows) {
+                bind(statement, values.toArray());
+                statement.addBatch();
+            }
+            return statement.executeBatch();
+        }
+    }
+
     public static <T> List<T> query(
             Connection connection, RowMapper<T> row, String sql, @Nullable Object... values)
             throws SQLException {
@@ -396,10 +408,15 @@ public final class SqlDatabase {
     private static PreparedStatement prepare(
             Connection connection, String sql, @Nullable Object... values) throws SQLException {
         PreparedStatement statement = connection.prepareStatement(sql);
+        bind(statement, values);
+        return statement;
+    }
+
+    private static void bind(PreparedStatement statement, @Nullable Object... values)
+            throws SQLException {
         for (int i = 0; i < values.length; i++) {
             statement.setObject(i + 1, values[i]);
         }
-        return statement;
     }
 
     private void createTables() throws Exception {

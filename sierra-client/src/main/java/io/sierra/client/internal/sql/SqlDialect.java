@@ -53,6 +53,11 @@ public enum SqlDialect {
         }
 
         @Override
+        public boolean countsBatchedUpdates() {
+            return true;
+        }
+
+        @Override
         public TableName pin(TableName table, String schema) {
             return table.schema() == null ? table.in(schema) : table;
         }
@@ -144,6 +149,11 @@ public enum SqlDialect {
 
     /** Returns true if neither {@code CREATE TABLE} nor a deadlock silently ends a transaction. */
     public boolean hasNoImplicitTransactionEnd() {
+        return false;
+    }
+
+    /** Returns true if a JDBC batch always reports how many rows each statement has changed. */
+    public boolean countsBatchedUpdates() {
         return false;
     }
 
