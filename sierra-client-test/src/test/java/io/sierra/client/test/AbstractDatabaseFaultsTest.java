@@ -526,7 +526,7 @@ abstract class AbstractDatabaseFaultsTest {
         List<Appended> stored = place(2);
         try (Connection other = database.getConnection()) {
             other.setAutoCommit(false);
-            update(other, "LOCK TABLE customers");
+            update(other, "LOCK TABLE customers IN EXCLUSIVE MODE");
             try (Subscription running = intoSql(customers, database, impatient)) {
                 ProcessorTest.await(() -> attempts.get() >= 12);
                 other.commit();
