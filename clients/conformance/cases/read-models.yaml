@@ -57,10 +57,24 @@
       expect: {values: [x]}
 
 - name: rows that are restored before the first event are not doubled
-  roles: {first: [python, go], second: untyped, database: all}
+  roles: *takeover
   steps:
     - *create
     - first.append: {stream: RUN-a, values: [a, b]}
+    - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
+    - first.project: *model
+      expect: {error: Expired}
+    - database.execute: ["INSERT INTO entries VALUES ('RUN-a', 'a'), ('RUN-a', 'b')"]
+    - second.project: {<<: *model, allowExpired: true}
+      expect: {error: Projection, mentions: entries}
+
+- name: a definition that has survived its token does not account for restored rows
+  roles: *takeover
+  steps:
+    - *create
+    - first.append: {stream: RUN-a, values: [a, b]}
+    - first.project: *model
+    - database.execute: [DELETE FROM entries, "DELETE FROM sierradb_read_models WHERE name = 'RUN-model'"]
     - store.command: [ETRIM, RUN-a, KEEP, 1, FORCE]
     - first.project: *model
       expect: {error: Expired}

@@ -45,7 +45,7 @@ export interface Locked {
 /** A definition without what the transaction knows about the tables. */
 export type Intent = Omit<Definition, "tables" | "filled">;
 
-/** A new token. Without an intent, the definition stays. */
+/** A new token. Without an intent, the definition stays, unless it has survived its token. */
 export interface Replacement {
   token: string;
   intent?: Intent;

@@ -52,7 +52,8 @@ export class Deployment {
     if (!stored || !hasPosition(stored.token)) {
       const obstacle = this.findObstacleToStart(stored?.definition, filled);
       if (obstacle) throw obstacle;
-      return stored ?? { token: startOf(selection.version), intent: selection };
+      // A definition without a position would accept rows, as after a reset.
+      return stored ?? { token: startOf(selection.version) };
     }
 
     if (!preparation || !hasSameFilter(preparation.stored, stored)) return undefined;

@@ -38,6 +38,10 @@ export class Statements {
       ON CONFLICT DO NOTHING`;
   }
 
+  forgetDefinition(schema: string): string {
+    return `UPDATE ${qualify(schema)} SET token = '' WHERE name = ${this.definitionKey}`;
+  }
+
   lock(schema: string): string {
     return `SELECT token FROM ${qualify(schema)} WHERE name = ${this.key} FOR UPDATE`;
   }

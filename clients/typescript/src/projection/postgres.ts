@@ -133,6 +133,7 @@ export class PostgresCheckpoint implements Checkpoint {
       const [, updated] = await transaction.query([
         limitLockWait(),
         this.sql.update(schema, token, replacement.token),
+        ...(found.stored ? [] : [this.sql.forgetDefinition(schema)]),
         ...(intent ? this.sql.storeDefinition(location, intent) : []),
       ]);
       if (!updated.rowCount) throw checkpointChanged(this.name);

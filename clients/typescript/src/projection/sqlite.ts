@@ -99,7 +99,10 @@ export class SqliteCheckpoint implements Checkpoint {
       const replacement = decide({ stored, filled: findFilled(this.db, location) });
       if (!replacement) return undefined;
       const { token, intent } = replacement;
-      if (!stored) this.db.exec(`CREATE TABLE IF NOT EXISTS ${qualify(schema)} ${COLUMNS}`);
+      if (!stored) {
+        this.db.exec(`CREATE TABLE IF NOT EXISTS ${qualify(schema)} ${COLUMNS}`);
+        this.forgetDefinition(schema);
+      }
       this.updateAround(schema, token, () => this.checkHandlerResult(clear?.(this.db)));
       if (intent) this.storeDefinition(location, intent);
       return token;
@@ -131,6 +134,11 @@ export class SqliteCheckpoint implements Checkpoint {
     const { schema, tables } = location;
     const json = encodeDefinition({ ...intent, tables, filled: findFilled(this.db, location) });
     this.storeRow(schema, DEFINITION_PREFIX + this.name, json);
+  }
+
+  private forgetDefinition(schema: string): void {
+    const update = `UPDATE ${qualify(schema)} SET token = '' WHERE name = ?`;
+    run(this.db, update, DEFINITION_PREFIX + this.name);
   }
 
   private storeRow(schema: string, name: string, token: string): void {
