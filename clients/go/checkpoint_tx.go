@@ -3,9 +3,11 @@ package sierradb
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"example.invalid/owner/sierradb.git/clients/go/internal/limits"
 )
@@ -172,6 +174,34 @@ func (t *checkpointTx) hasVisibleRows(each table) (hasRows bool, err error) {
 		return false, err
 	}
 	return hasRows, t.execOnPostgres("ROLLBACK TO sierradb_probe")
+}
+
+// occupiesStorage reports whether a table in PostgreSQL has pages, which can also hold only deleted rows.
+func (t *checkpointTx) occupiesStorage(each table) (isUsed bool, err error) {
+	err = t.queryRow(selectOccupiesStorage, []any{each.qualified()}, &isUsed)
+	return isUsed, err
+}
+
+// mayShare reports whether another read model of a PostgreSQL schema records the table, or has yet to record its tables.
+func (t *checkpointTx) mayShare(each table) (bool, error) {
+	var text string
+	if err := t.queryRow(fmt.Sprintf(selectCheckpointRows, t.table()), nil, &text); err != nil {
+		return false, err
+	}
+	var rows map[string]string
+	if err := json.Unmarshal([]byte(text), &rows); err != nil {
+		return false, err
+	}
+	for name, token := range rows {
+		if name == t.name || strings.HasPrefix(name, definitionPrefix) {
+			continue
+		}
+		recorded := parseDefinition(rows[definitionPrefix+name], token)
+		if recorded == nil || slices.Contains(recorded.Tables, each.Name) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // define stores a definition with the read model's tables, unless it is the recorded one.

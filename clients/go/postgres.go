@@ -31,6 +31,12 @@ const (
 		WHERE relname = '` + checkpointTable + `' AND ($1 OR nspname = ANY (current_schemas(true)))
 			AND has_table_privilege(pg_class.oid, 'SELECT')`
 
+	selectCheckpointRows = "SELECT json_object_agg(name, token)::text FROM %s"
+
+	selectOccupiesStorage = `
+		SELECT pg_relation_size(root) > 0 OR EXISTS (SELECT FROM pg_partition_tree(root) WHERE pg_relation_size(relid) > 0)
+		FROM to_regclass($1::text) AS root`
+
 	// The idle timeout unlocks the checkpoint of an instance that has frozen or vanished. It replaces only a longer
 	// default of the server. Reading pg_settings takes a millisecond, so $2 passes the earlier results by backend and
 	// timeout. OFFSET makes the subquery read the settings before the outer query changes them.

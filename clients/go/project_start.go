@@ -13,11 +13,18 @@ import (
 const lockedPollTimeout = 3 * time.Second
 
 // An uncoveredRowsError means that a table has rows for which no checkpoint accounts.
-type uncoveredRowsError struct{ checkpoints, table string }
+type uncoveredRowsError struct {
+	checkpoints string
+	table       table
+}
 
 func (e uncoveredRowsError) Error() string {
-	return fmt.Sprintf("%s has no position for this read model, but the table %s has rows, so events would be applied "+
-		"twice. Restore the checkpoint, or call ResetWith with Tables and Filter", e.checkpoints, e.table)
+	note := ""
+	if e.table.HasRowSecurity {
+		note = " (under row-level security, also hidden or deleted ones)"
+	}
+	return fmt.Sprintf("%s has no position for this read model, but the table %s has rows%s, so events would be applied "+
+		"twice. Restore the checkpoint, or call ResetWith with Tables and Filter", e.checkpoints, e.table.Name, note)
 }
 
 // requireDeletions fails if the feed would silently omit the tombstones for OnDeletion. With prefixes, these tombstones
@@ -47,7 +54,10 @@ func (p *projection) create(ctx context.Context) error {
 			if err := t.insert(withVersion("", p.definition.Version)); err != nil {
 				return err
 			}
-			return requireEmpty(t, nil)
+			if err := requireEmpty(t, nil); err != nil {
+				return err
+			}
+			return requireNoHiddenRows(t)
 		})
 		if rows, ok := errors.AsType[uncoveredRowsError](err); ok {
 			return projectionError("%w%s", rows, c.relocationAdvice(ctx, l))
@@ -76,7 +86,29 @@ func requireEmpty(t *checkpointTx, recorded *definition) error {
 			return err
 		}
 		if hasRows {
-			return &ProjectionError{cause: uncoveredRowsError{checkpoints: t.table(), table: each.Name}}
+			return &ProjectionError{cause: uncoveredRowsError{checkpoints: t.table(), table: each}}
+		}
+	}
+	return nil
+}
+
+// requireNoHiddenRows checks a new checkpoint's tables under row-level security, whose rows may be visible only with a
+// handler's settings. Only the storage reveals such rows. They may also belong to the read model of another tenant.
+func requireNoHiddenRows(t *checkpointTx) error {
+	for _, each := range t.tables {
+		if !each.HasRowSecurity {
+			continue
+		}
+		isUsed, err := t.occupiesStorage(each)
+		if err != nil {
+			return err
+		}
+		mayShare, err := t.mayShare(each)
+		if err != nil {
+			return err
+		}
+		if isUsed && !mayShare {
+			return &ProjectionError{cause: uncoveredRowsError{checkpoints: t.table(), table: each}}
 		}
 	}
 	return nil

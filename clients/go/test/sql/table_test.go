@@ -272,7 +272,7 @@ func TestHandlerMayChooseItsRoleAndTenant(t *testing.T) {
 
 		f.decide(f.stream, "A")
 		f.succeeds(f.catchUp(asTenant)) // only the handler has the role
-		f.exec("DROP TABLE sierradb_read_models; DELETE FROM applied")
+		f.exec("DROP TABLE sierradb_read_models; TRUNCATE applied")
 		f.reopen("role", role)
 		for _, name := range []string{"B", "C"} {
 			f.decide(f.stream, name)
@@ -280,6 +280,66 @@ func TestHandlerMayChooseItsRoleAndTenant(t *testing.T) {
 		}
 		f.db = admin
 		f.hasApplied("A B C")
+	})
+}
+
+// hideRows continues as a role that sees the rows of applied only after recordAsTenant. It returns the previous pool.
+func (f *fixture) hideRows() *sql.DB {
+	admin, role := f.db, f.addRole("ALL")
+	f.exec("ALTER TABLE applied ENABLE ROW LEVEL SECURITY")
+	f.exec("CREATE POLICY tenant ON applied USING (current_setting('app.tenant', true) = 'acme')")
+	f.reopen("role", role)
+	return admin
+}
+
+func recordAsTenant(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
+	return errors.Join(execute(tx, "SET LOCAL app.tenant = 'acme'"), record(ctx, tx, event))
+}
+
+func TestLostCheckpointNeverDoublesHiddenRows(t *testing.T) {
+	for _, isPartitioned := range []bool{false, true} {
+		with(t, postgresDrivers, func(f *fixture) {
+			if isPartitioned {
+				f.exec("DROP TABLE applied; CREATE TABLE applied " + columns + " PARTITION BY LIST (name)")
+				f.exec("CREATE TABLE part PARTITION OF applied DEFAULT")
+			}
+			admin, failure := f.hideRows(), errors.New("failure")
+			f.decide(f.stream, "A")
+			f.errorIs(f.catchUp(func(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
+				return errors.Join(recordAsTenant(ctx, tx, event), failure) // leaves a dead row
+			}), failure)
+			f.succeeds(f.catchUp(recordAsTenant))
+			f.exec("DROP TABLE sierradb_read_models")
+			for range 2 {
+				f.failsAsProjection(f.catchUp(recordAsTenant), "hidden or deleted")
+			}
+
+			options := sierradb.ResetOptions{Tables: f.options.Tables, Filter: f.options.Filter}
+			f.succeeds(f.store.ResetWith(f.ctx, model, f.db, options, func(_ context.Context, tx *sql.Tx) error {
+				return execute(tx, "SET LOCAL app.tenant = 'acme'; DELETE FROM applied") // keeps the storage
+			}))
+			f.succeeds(f.catchUp(recordAsTenant))
+			f.db = admin
+			f.hasApplied("A")
+		})
+	}
+}
+
+func TestHiddenRowsMayBelongToAnotherReadModel(t *testing.T) {
+	with(t, postgresDrivers, func(f *fixture) {
+		admin := f.hideRows()
+		f.decide(f.stream, "A")
+		options := f.options
+		options.UntilCaughtUp = true
+		f.succeeds(f.store.Project(f.ctx, "other", f.db, options, recordAsTenant))
+
+		changeDefinition := "UPDATE sierradb_read_models SET token = replace(token, $1, $2) WHERE name = '$definition:other'"
+		f.exec(changeDefinition, "applied", "unrelated")
+		f.failsAsProjection(f.catchUp(recordAsTenant), "hidden or deleted")
+		f.exec(changeDefinition, "unrelated", "applied")
+		f.succeeds(f.catchUp(recordAsTenant))
+		f.db = admin
+		f.hasApplied("A A")
 	})
 }
 
