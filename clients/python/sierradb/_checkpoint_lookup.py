@@ -35,11 +35,12 @@ async def find_misplaced(dialect: Dialect, name: str, tables: Tables) -> Checkpo
     """Returns a checkpoint that an older client may have kept for these tables in another schema."""
     for schema in await dialect.all_checkpoint_schemas():
         checkpoint = Checkpoint(name, schema)
-        stored = await checkpoint.read(dialect)
-        if stored and stored.definition is None:
-            own_tables = await dialect.find_tables([TableName(schema, table) for table in tables.names])
-            if not all(own_tables):
-                return checkpoint
+        async with dialect.ignoring(dialect.is_table_missing):  # an unrelated schema can be dropped meanwhile
+            stored = await checkpoint.read(dialect)
+            if stored and stored.definition is None:
+                own_tables = await dialect.find_tables([TableName(schema, table) for table in tables.names])
+                if not all(own_tables):
+                    return checkpoint
     return None
 
 

@@ -1,8 +1,8 @@
 """The SQL in which the databases differ, whichever driver runs that SQL."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Sequence
-from contextlib import AbstractAsyncContextManager
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import ClassVar, NamedTuple
 
 from ._deadline import Deadline
@@ -76,6 +76,15 @@ class Dialect(ABC):
     async def occupies_storage(self, table: TableName) -> bool:
         """Returns whether a table under row-level security has pages, which can also hold only deleted rows."""
         return False
+
+    @asynccontextmanager
+    async def ignoring(self, is_expected: Callable[[BaseException], bool]) -> AsyncIterator[None]:
+        """Surrounds queries, and suppresses an expected failure. The transaction remains usable."""
+        try:
+            yield
+        except Exception as error:
+            if not is_expected(error):
+                raise
 
     @abstractmethod
     def is_table_missing(self, error: BaseException) -> bool: ...

@@ -155,6 +155,13 @@ class PostgresDialect(Dialect):
         ((is_occupied,),) = await self.session.query(_OCCUPIES_STORAGE, table.sql)
         return bool(is_occupied)
 
+    @asynccontextmanager
+    async def ignoring(self, is_expected: Callable[[BaseException], bool]) -> AsyncIterator[None]:
+        await self.session.execute("SAVEPOINT sierradb_probe")
+        async with super().ignoring(is_expected):
+            yield
+        await self.session.execute("ROLLBACK TO sierradb_probe; RELEASE sierradb_probe")
+
     def is_table_missing(self, error: BaseException) -> bool:
         return self.session.sql_state(error) in _MISSING
 

@@ -101,14 +101,9 @@ class Tables:
 
     async def shows_rows(self, dialect: Dialect, name: str) -> bool:
         """Probes a restricted table, whose policy can fail without the handler's settings."""
-        await dialect.session.execute("SAVEPOINT sierradb_probe")
-        try:
+        has_rows = False
+        async with dialect.ignoring(dialect.is_policy_failure):
             ((has_rows,),) = await dialect.session.query(f"SELECT {self._probe(name)}")
-        except Exception as error:
-            if not dialect.is_policy_failure(error):
-                raise
-            has_rows = False
-        await dialect.session.execute("ROLLBACK TO sierradb_probe; RELEASE sierradb_probe")
         return bool(has_rows)
 
     def _probe(self, name: str) -> str:

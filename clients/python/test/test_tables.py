@@ -20,6 +20,7 @@ from bookings import (
     stored_token,
 )
 from sierradb import Filter, ProjectionError, ReadModelTimeoutError, SierraError
+from sierradb._postgres_dialect import PostgresDialect
 
 LOSSES = [
     "DROP TABLE sierradb_read_models",
@@ -257,6 +258,19 @@ def test_row_security_may_depend_on_the_handler(catch_up, book, role, open_db, d
     with pytest.raises(ProjectionError, match="applied twice"):
         catch_up(db, handle)
     assert db.info.transaction_status == psycopg.pq.TransactionStatus.IDLE
+
+
+@only_postgres
+def test_schema_that_is_dropped_meanwhile_does_not_hide_a_lost_checkpoint(catch_up, open_db, db, monkeypatch):
+    list_schemas = PostgresDialect.all_checkpoint_schemas
+
+    async def list_with_dropped_schema(dialect):
+        return ["dropped", *await list_schemas(dialect)]
+
+    monkeypatch.setattr(PostgresDialect, "all_checkpoint_schemas", list_with_dropped_schema)
+    run_sql(open_db, "INSERT INTO bookings VALUES (0)")
+    with pytest.raises(ProjectionError, match="applied twice"):
+        catch_up(db, insert)
 
 
 def secure(open_db, db, role):
