@@ -216,13 +216,17 @@ func (e erasedEventError) Error() string {
 		e.formerName, e.event.Version, e.event.Stream)
 }
 
-// pollPage repeats a poll until it returns a page or ctx ends.
+// pollPage repeats a worker's poll until it returns a page or ctx ends.
 func pollPage(ctx context.Context, send func() ([]any, error)) (*Page, error) {
 	replies, err := retryRead(ctx, send)
 	if err != nil {
 		return nil, err
 	}
-	return decodePage(replies[0])
+	page, err := decodePage(replies[0])
+	if err != nil {
+		return nil, err
+	}
+	return page, unmaskSnapshots(page, replies[0])
 }
 
 func decodePage(reply any) (*Page, error) {

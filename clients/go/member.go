@@ -134,7 +134,7 @@ func (m *member) pollCommand(previous settlement) command {
 		block = holdingBlock
 	}
 	return slices.Concat(words, m.options.Start.arguments, m.options.Filter.arguments(),
-		command{"BLOCK", block.Milliseconds()}, recordFields)
+		command{"BLOCK", block.Milliseconds()}, recordFieldsWithFormerName)
 }
 
 // extend renews the member's claim on its partitions until ctx ends, or until the group has removed the member.

@@ -45,6 +45,21 @@ func isSnapshot(event Event) bool {
 	return event.Name == snapshotEventName && strings.HasSuffix(event.Stream, snapshotSuffix)
 }
 
+// unmaskSnapshots gives the erased snapshots of a page their name back, so that isSnapshot recognizes them.
+func unmaskSnapshots(page *Page, reply any) error {
+	var d decoder
+	for i, event := range page.Events {
+		if event.Name != erasedEventName {
+			continue
+		}
+		event.Name = d.formerName(d.array(d.field(reply, "events"))[i])
+		if isSnapshot(event) {
+			page.Events[i] = event
+		}
+	}
+	return d.err
+}
+
 // A snapshotCache gives one fold access to the snapshots of its stream.
 type snapshotCache[S any] struct {
 	store  *Store

@@ -91,6 +91,16 @@
     - worker.work: *unnamed
       expect: {events: [{name: Added}, {name: Added}, {name: Added}]}
 
+- name: a worker skips erased snapshots, but not the other erased events of their stream
+  roles: {worker: untyped}
+  steps:
+    - worker.append: {stream: RUN-a:TAG, values: [a]}
+    - worker.append: {stream: RUN-a:TAG~, events: [{name: Snapshot}, {name: Added}]}
+    - worker.erase: {stream: RUN-a:TAG}
+    - worker.append: {stream: RUN-b:TAG, values: [b]}
+    - worker.work: *unnamed
+      expect: {events: [{name: $erased, version: 0}, {name: $erased, version: 1}, {name: Added}]}
+
 - name: a worker without names receives erased events, and events that only resemble snapshots
   roles: {worker: untyped}
   steps:

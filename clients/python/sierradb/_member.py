@@ -5,7 +5,7 @@ import os
 import secrets
 import socket
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeAlias
 
 from ._call import BLOCK_MILLIS, Call, log
@@ -13,11 +13,12 @@ from ._deadline import Deadline, require_seconds
 from ._errors import ExpiredError, RetryTimeoutError, SierraError
 from ._events import Event
 from ._expiry import EXCLUDE_OR_ALLOW
-from ._feed import PAGE_FIELDS, Filter, Page, Start, decode_page, filter_arguments, start_arguments
+from ._feed import PAGE_FIELDS_WITH_ERASED, Filter, Page, Start, decode_page, filter_arguments, start_arguments
 from ._group import Group, is_superseded
 from ._pool import Pool
-from ._protocol import Argument, Command, Reply
+from ._protocol import Argument, Command, Reply, as_map
 from ._schedule import Schedule
+from ._snapshots import unmask_snapshot
 
 Handler: TypeAlias = Callable[[Event], object]
 
@@ -154,7 +155,7 @@ class Member:
         block = _HOLDING_BLOCK_MILLIS if holds else BLOCK_MILLIS
         self._is_polling = True
         try:
-            page = await self._next_page(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS)
+            page = await self._next_page(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS_WITH_ERASED)
         except SierraError as error:
             if not is_superseded(error, self.options.filter.version):
                 raise
@@ -168,9 +169,9 @@ class Member:
     async def _next_page(self, deadline: Deadline, *arguments: Argument) -> Page:
         """Asks each time whether the node knows COMPLETE, because the next poll can reach an upgraded node."""
         if self.options.allow_expired:
-            return decode_page(await self._settle(deadline, *arguments))
+            return _decode_page(await self._settle(deadline, *arguments))
         try:
-            return decode_page(await self._settle(deadline, *arguments, "COMPLETE"))
+            return _decode_page(await self._settle(deadline, *arguments, "COMPLETE"))
         except SierraError as error:
             if error.code == "EXPIRED":
                 reason = str(error).removeprefix("EXPIRED ").partition("; to skip them")[0]
@@ -179,7 +180,7 @@ class Member:
                 ) from None
             if not str(error).endswith("but got 'COMPLETE'"):
                 raise
-        page = decode_page(await self._settle(deadline, *arguments))
+        page = _decode_page(await self._settle(deadline, *arguments))
         if page.expired:
             log.warning(
                 "the group %r may have skipped expired events: upgrade the server, which cannot check the filter",
@@ -202,6 +203,12 @@ class Member:
             *self._delivery_limit,
             *self._selection,
         )
+
+
+def _decode_page(reply: Reply) -> Page:
+    page = decode_page(reply)
+    former_names = (row[-1] for row in as_map(reply)[b"events"])
+    return replace(page, events=list(map(unmask_snapshot, page.events, former_names)))
 
 
 def _unique_name() -> str:

@@ -4,7 +4,7 @@ import asyncio
 import hashlib
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from ._call import Call, log
@@ -62,6 +62,14 @@ class Snapshot(NamedTuple):
 def is_snapshot(event: Event) -> bool:
     """Returns whether the event is a snapshot of any client."""
     return event.name == _NAME and event.stream.endswith("~")
+
+
+def unmask_snapshot(event: Event, former_name: bytes | None) -> Event:
+    """Gives an erased snapshot its name back, so that `is_snapshot` recognizes it. Other events stay unchanged."""
+    if former_name is None:
+        return event
+    former = replace(event, name=former_name.decode())
+    return former if is_snapshot(former) else event
 
 
 def warn_of_unsupported_state(call: Call, stream: str, error: UnsupportedState) -> None:

@@ -27,7 +27,9 @@ def scan(*rows, **fields):
 
 def page(*streams):
     """Returns a page of the feed with one event for each argument."""
-    events = [[stream, *row(streams[:index].count(stream), sequence=index)] for index, stream in enumerate(streams)]
+    events = [
+        [stream, *row(streams[:index].count(stream), sequence=index), None] for index, stream in enumerate(streams)
+    ]
     return {"events": events, "token": "token", "caught_up": 1, "expired": 0}
 
 

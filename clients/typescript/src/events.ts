@@ -46,7 +46,7 @@ export interface EventDefaults {
   readonly trace?: TraceMetadata;
 }
 
-/** An event in a reply. Only the feed includes the stream, and only read models the last field. */
+/** An event in a reply. Only the feed includes the stream, and `follow` omits the last field. */
 export type Row = [
   version: number,
   name: Buffer,
@@ -72,7 +72,7 @@ const COLUMNS = [
 ];
 export const SCAN_FIELDS = ["FIELDS", `${COLUMNS.length}`, ...COLUMNS];
 export const FEED_FIELDS = ["FIELDS", `${COLUMNS.length + 1}`, ...COLUMNS, "stream_id"];
-export const READ_MODEL_FIELDS = [
+export const FIELDS_WITH_ERASED = [
   "FIELDS",
   `${COLUMNS.length + 2}`,
   ...COLUMNS,

@@ -13,11 +13,6 @@ export function blockArguments(blockMs = BLOCK_MS): Command {
   return ["BLOCK", `${blockMs}`];
 }
 
-/** Returns the arguments of a poll that waits for events. */
-export function awaitEvents(blockMs?: number): Command {
-  return [...blockArguments(blockMs), ...FEED_FIELDS];
-}
-
 export type Start = "start" | "latest" | Date;
 
 /** Selects events of the feed. An event must match one prefix and one name. */
@@ -70,7 +65,12 @@ export function startArguments(start?: Start): Command {
 }
 
 export function followArguments(options: FollowOptions): Command {
-  const words = [...startArguments(options.start), ...filterArguments(options), ...awaitEvents()];
+  const words = [
+    ...startArguments(options.start),
+    ...filterArguments(options),
+    ...blockArguments(),
+    ...FEED_FIELDS,
+  ];
   if (options.name !== undefined) words.push("NAME", String(options.name));
   return words;
 }

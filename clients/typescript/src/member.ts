@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { ExpiredError, hasCode } from "./errors.js";
+import { FIELDS_WITH_ERASED } from "./events.js";
 import {
-  awaitEvents,
+  blockArguments,
   type FeedOptions,
   filterArguments,
   type Start,
@@ -64,8 +65,8 @@ export class Member {
     settlement?: Settlement,
   ): Promise<Reply[]> {
     const words = holds.flatMap(({ partition, stream }) => ["HOLD", `${partition}`, stream]);
-    const waiting = awaitEvents(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
-    const action = [...words, "COUNT", `${count}`, ...waiting];
+    const waiting = blockArguments(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
+    const action = [...words, "COUNT", `${count}`, ...waiting, ...FIELDS_WITH_ERASED];
     if (this.allowsGaps) return this.send(connection, action, settlement);
     return this.pollCompletely(connection, action, settlement);
   }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { inspect, isDeepStrictEqual } from "node:util";
-import type { Event, NewEvent, Row } from "./events.js";
+import { type Event, formerNameOf, type NewEvent, type Row } from "./events.js";
 import { hasPrivateFields, parseObject, type Parser, stringify } from "./json.js";
 
 const EVENT_NAME = "Snapshot";
@@ -33,9 +33,9 @@ export function snapshotStreamOf(stream: string): string {
   return `${stream}~`;
 }
 
-/** Returns whether an event is a snapshot of any client. */
-export function isSnapshot({ stream, name }: Event): boolean {
-  return name === EVENT_NAME && stream.endsWith("~");
+/** Returns whether an event is a snapshot of any client, or was one before its erasure. */
+export function isSnapshot(event: Event): boolean {
+  return (formerNameOf(event) ?? event.name) === EVENT_NAME && event.stream.endsWith("~");
 }
 
 /** Encodes and decodes the snapshots of one fold. */

@@ -2,7 +2,7 @@
 import { Call } from "../call.js";
 import { CompleteFeed } from "../complete-feed.js";
 import { RetryTimeoutError } from "../errors.js";
-import { type Event, formerNameOf, type NewEvent, READ_MODEL_FIELDS } from "../events.js";
+import { type Event, formerNameOf, type NewEvent, FIELDS_WITH_ERASED } from "../events.js";
 import type { Page, Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { sleep } from "../signals.js";
@@ -76,7 +76,7 @@ export class Scan {
   ) {
     const filter = filterOf({ ...selection, names, hasOnDeletion: false });
     this.feed = feedOf(reader, selection);
-    this.words = [...filter, ...READ_MODEL_FIELDS];
+    this.words = [...filter, ...FIELDS_WITH_ERASED];
   }
 
   /**

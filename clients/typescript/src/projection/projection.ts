@@ -1,6 +1,6 @@
 import { checkFlag, checkHandler, checkKeys } from "../arguments.js";
 import type { CompleteFeed } from "../complete-feed.js";
-import { type Event, type NewEvent, READ_MODEL_FIELDS } from "../events.js";
+import { type Event, type NewEvent, FIELDS_WITH_ERASED } from "../events.js";
 import { blockArguments, type Page, type Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { abortAfter, sleep } from "../signals.js";
@@ -80,7 +80,7 @@ export class Projection<E extends NewEvent> {
     this.reader = { poller, name, allowExpired };
     this.feed = feedOf(this.reader, this.selection);
     const words = filterOf(this.selection);
-    this.pollArguments = [...words, ...blockArguments(), ...READ_MODEL_FIELDS, "NAME", name];
+    this.pollArguments = [...words, ...blockArguments(), ...FIELDS_WITH_ERASED, "NAME", name];
   }
 
   async run(): Promise<void> {
