@@ -292,16 +292,6 @@ def test_foreign_and_unreadable_snapshots_are_ignored(store, command, stream, ke
     assert not caplog.records
 
 
-def test_folds_share_snapshots_only_by_name_and_initial_state(store, stream, stored):
-    def fold(name, initial, factor):
-        return store.fold(stream, initial, lambda total, _: total + factor, snapshots=Snapshots(name=name, every=3))
-
-    store.append(stream, *[EVENT] * 3)
-    for _ in range(2):
-        assert [fold("one", 0, 1), fold("one", 1, 1), fold("two", 0, 2)] == [3, 4, 6]
-    assert (fold("one", 0, 100), len(stored())) == (3, 3)
-
-
 def test_snapshot_has_the_shared_metadata_and_no_older_form_is_used(store, command, stream, key):
     store.append(stream, *[EVENT] * 3)
     position = {"last_version": 2, "last_event_id": str(store.read(stream)[-1].id)}

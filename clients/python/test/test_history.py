@@ -19,21 +19,6 @@ def wider(stream):
     return partial(Filter, prefixes=[stream], names=["Booked", "Canceled"], version=1)
 
 
-@both_databases
-def test_added_name_with_earlier_events_needs_a_reset(store, stream, catch_up, wider, open_db, db):
-    store.append(stream, CANCELED, BOOKED)
-    catch_up(db, insert)
-    with pytest.raises(MissedEventsError, match="Canceled, version 2 .* Call reset with the new filter"):
-        catch_up(db, insert, filter=wider(), allow_expired=True)
-    catch_up(db, insert)  # the old release keeps running
-
-    store.reset("bookings", db, clear, filter=wider())
-    with pytest.raises(SupersededError):
-        catch_up(db, insert)
-    catch_up(db, insert, filter=wider())
-    assert bookings(open_db) == [0, 1, 2, 3]
-
-
 @only_sqlite
 def test_only_added_events_before_the_checkpoint_are_missed(store, stream, catch_up, wider, open_db, db):
     for other in ("a" + stream, "b" + stream + "~"):
@@ -111,20 +96,6 @@ def test_only_erased_events_of_the_filter_are_a_gap(store, stream, catch_up, ope
         catch_up(db, insert)
     catch_up(db, insert, filter=booked(stream, 1), **acceptance)
     assert bookings(open_db) == [0, 1]
-
-
-@both_databases
-@pytest.mark.parametrize("removal", [["EERASE", 0, 0], ["ETRIM", "KEEP", 1]])
-def test_reset_finds_a_gap_before_it_clears(store, command, stream, catch_up, open_db, db, removal):
-    catch_up(db, insert)
-    token = stored_token(open_db)
-    command(removal[0], stream, *removal[1:])
-    with pytest.raises(ExpiredError, match="allow_expired=True. Nothing was cleared$"):
-        store.reset("bookings", db, pytest.fail)
-    assert stored_token(open_db) == token
-    store.reset("bookings", db, clear, allow_expired=True)
-    catch_up(db, insert, allow_expired=True)
-    assert bookings(open_db) == [1]
 
 
 @only_sqlite

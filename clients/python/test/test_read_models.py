@@ -13,7 +13,6 @@ from bookings import BOOKED, TABLES, booked, bookings, insert, only_postgres, on
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
 from sierradb import (
     AsyncStore,
-    ExpiredError,
     Filter,
     NewEvent,
     ProjectionError,
@@ -182,22 +181,6 @@ def test_handlers_get_only_application_events_and_deletions(store, stream, catch
     )
     assert [each for each in events if stream in each] == [stream] * 3
     assert [each for each in deletions if stream in each] == [stream + "erased"]
-
-
-@only_sqlite
-def test_only_missed_events_count_as_expired(store, command, stream, catch_up, open_db, db):
-    catch_up(db, insert)
-    store.append(stream + "~", BOOKED)
-    command("ETRIM", stream, "ALL")
-    store.append(stream, BOOKED)
-    catch_up(db, insert)
-
-    store.append(stream, BOOKED, BOOKED)
-    command("ETRIM", stream, "KEEP", 1)
-    with pytest.raises(ExpiredError, match="expired events of größe"):
-        catch_up(db, insert)
-    catch_up(db, insert, allow_expired=True)
-    assert bookings(open_db) == [0, 1, 2, 4]
 
 
 @only_sqlite

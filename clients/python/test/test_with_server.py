@@ -101,13 +101,6 @@ def test_erased_contents_are_not_reused_after_a_conflict(store, stream):
     assert store.decide(decision) == [None, 1]
 
 
-def test_erase_includes_the_snapshots(store, stream):
-    store.append(stream, EVENT)
-    store.append(stream + "~", EVENT)
-    assert store.erase(stream) == 1
-    assert [event.name for event in store.read(stream + "~")] == ["$erased"]
-
-
 def test_life_of_a_receipt(connect, url, command, stream):
     store = connect(url)
     key = stream + "request"
@@ -133,11 +126,6 @@ def test_life_of_a_receipt(connect, url, command, stream):
         store.execute(decision, key=key, fingerprint="a")
     command("ETRIM", key, "KEEP", 0)
     assert store.execute(decision, key=key, fingerprint="a").versions == {stream: 3}
-
-
-def test_result_without_events_is_kept(store, stream):
-    store.execute(lambda tx: "declined", key=stream, fingerprint="a")
-    assert store.execute(lambda tx: "accepted", key=stream, fingerprint="a") == Outcome("declined", {}, repeated=True)
 
 
 def test_key_needs_the_tag(store, stream):

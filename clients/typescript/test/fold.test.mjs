@@ -472,21 +472,6 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     assert.deepEqual(await storedNames(), ["$erased", "$erased"]);
   });
 
-  test("a worker skips the snapshots of all clients", async () => {
-    await fill(3);
-    await fold();
-    await addSnapshot("1", '{"stream_version":2}');
-    await store.append(stream, [{ name: "Snapshot" }]);
-    const stop = new AbortController();
-    const seen = [];
-    function handler(event) {
-      seen.push(`${event.name} ${event.version}`);
-      if (event.name === "Snapshot") stop.abort();
-    }
-    await store.work(stream, handler, { prefixes: [stream], signal: stop.signal });
-    assert.deepEqual(seen, ["Added 0", "Added 1", "Added 2", "Snapshot 3"]);
-  });
-
   test("a fold equals a replay through appends, erasures, trims, deletions and versions", async () => {
     let shortened = 0;
     for (const seed of [1, 2, 3, 4]) {

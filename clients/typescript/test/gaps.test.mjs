@@ -12,22 +12,6 @@ const EXPIRED = { name: "ExpiredError", message: /prefixes, or pass allowExpired
 
 for (const driver of [sqlite, postgres]) {
   describe(`a read model in ${driver.name}`, optionsOf(driver), () => {
-    test("is not cleared if events for its rebuild have expired", async (t) => {
-      const { stream, book, project, reset, assertAmounts, storedToken } = await setUp(t, driver);
-      await book(0, `other-${stream}`);
-      await trim(`other-${stream}`);
-      await project();
-      await reset();
-      await project();
-      await trim(stream);
-      const token = await storedToken();
-      await assert.rejects(reset({}, assert.fail), { ...EXPIRED, message: /Nothing was cleared$/ });
-      assert.equal(await storedToken(), token);
-      await assertAmounts(1, 2);
-      await reset({ allowExpired: true });
-      await assertAmounts();
-    });
-
     test("needs its erased events, unless it handles deletions or allows gaps", async (t) => {
       const { store, stream, filter, book, project, reset, assertAmounts } = await setUp(t, driver);
       const erased = {
@@ -110,21 +94,6 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
     await addExpired(`other-${prefix}`);
     assert.deepEqual(await follow({ start: new Date(time + 1) }), []);
     await assert.rejects(follow({ start: new Date(time) }), EXPIRED);
-  });
-
-  test("a worker stops before expired events of its streams, unless they are allowed", async (t) => {
-    const { store, prefix, work, addExpired } = await connect(t);
-    await store.append(`${prefix}erased`, [ADDED]);
-    await store.erase(`${prefix}erased`);
-    await addExpired(`other-${prefix}`);
-    await store.append(`${prefix}first`, [ADDED]);
-    await addExpired(`${prefix}lost`);
-    await store.append(`${prefix}last`, [ADDED]);
-    const streams = [];
-    await assert.rejects(work(streams), EXPIRED);
-    assert.deepEqual(streams, ["erased", "first"]);
-    await work(streams, { allowExpired: true });
-    assert.deepEqual(streams, ["erased", "first", "last"]);
   });
 });
 

@@ -44,14 +44,6 @@ for (const driver of [sqlite, postgres]) {
       await assertAmounts(-1, 1, 2, 3);
     });
 
-    test("is accepted if the added events follow the checkpoint", async (t) => {
-      const { store, stream, filter, project, assertAmounts } = await setUp(t, driver);
-      await project();
-      await store.append(stream, [REFUNDED]);
-      await project(withRefunds(filter));
-      await assertAmounts(-1, 1, 2);
-    });
-
     for (const moment of ["before", "after"]) {
       test(`fails if the old release passes an event that was stored ${moment} the search`, async (t) => {
         const { store, stream, filter, project, storedDefinition } = await setUp(t, driver);

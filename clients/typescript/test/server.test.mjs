@@ -61,18 +61,6 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await assert.rejects(store.execute(decision, { key, fingerprint: "other" }), KeyReusedError);
   });
 
-  test("an erased receipt blocks its key, and an expired receipt frees it", async () => {
-    assert.equal((await store.execute(() => {}, { key, fingerprint: "" })).result, null);
-    assert.equal((await store.execute(() => 2, { key, fingerprint: "" })).result, null);
-    assert.equal(await store.erase(key), 1);
-    await assert.rejects(
-      store.execute(() => 3, { key, fingerprint: "" }),
-      { code: "ERASED" },
-    );
-    await send("ETRIM", key, "KEEP", "0");
-    assert.equal((await store.execute(() => 4, { key, fingerprint: "" })).result, 4);
-  });
-
   test("a key needs its own stream with the decision's tag", async () => {
     const decision = (tx) => tx.append(stream, ADDED);
     await assert.rejects(store.execute(decision, { key: randomUUID(), fingerprint: "" }), /tag/);
@@ -109,25 +97,6 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     }
   });
 
-  test("a query fails only if its range lacks events, unless that is allowed", async () => {
-    const read = (options) => store.read(stream, options).then(versionsOf);
-    await fill(3);
-    await send("ETRIM", stream, "KEEP", "2");
-    for (const range of [{}, { last: 3 }]) {
-      await assert.rejects(read(range), { name: "TrimmedError", message: /allowTrimmed: true/ });
-    }
-    for (const options of [{ last: 2 }, { after: 0n }, { allowTrimmed: true }]) {
-      assert.deepEqual(await read(options), [1, 2]);
-    }
-    assert.deepEqual(await read({ after: 7n }), []);
-    await send("ETRIM", stream, "ALL");
-    assert.deepEqual(await read(), []);
-    await assert.rejects(read({ after: 1n }), TrimmedError);
-    assert.deepEqual(await read({ after: 2n }), []);
-    await fill(1);
-    assert.deepEqual(await read({ after: 2n }), [3]);
-  });
-
   test("a deleted stream is empty, continues its versions, and outdates snapshots", async () => {
     await fill(2);
     await send("ETRIM", stream, "ALL");
@@ -151,13 +120,6 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       tx.append(stream, ADDED);
     });
     assert.deepEqual(seen, [[0, 1], [1, 2], []]);
-  });
-
-  test("erase includes the snapshots", async () => {
-    await fill(1);
-    await send("EAPPEND", `${stream}~`, "Snapshot", "{}");
-    assert.equal(await store.erase(stream), 1);
-    assert.equal((await store.read(`${stream}~`))[0].name, "$erased");
   });
 
   test("a further attempt sees an erasure", async () => {

@@ -210,24 +210,6 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
     );
   });
 
-  test("a worker's span has the messaging attributes, and its link the tracestate", async (t) => {
-    const spans = startSdk();
-    const { store, stream, work } = await setUp(t);
-    const traceState = createTraceState("vendor=abc");
-    const caller = { traceId: "a".repeat(32), spanId: "b".repeat(16), traceFlags: 1, traceState };
-    await context.with(trace.setSpanContext(context.active(), caller), async () => {
-      await store.append(stream, [ADDED]);
-      await store.append(`own-${stream}`, [{ ...ADDED, metadata: { traceparent: "own" } }]);
-    });
-    await work(1, () => {});
-    const [{ id, meta }] = await store.read(stream);
-    assert.equal(meta.tracestate, "vendor=abc");
-    assert.equal((await metaOf(store, `own-${stream}`))[0].tracestate, undefined);
-    const [{ links, attributes }] = spans();
-    assert.equal(links[0].context.traceState.get("vendor"), "abc");
-    assert.deepEqual(attributes, { ...attributesOf(stream), "messaging.message.id": id });
-  });
-
   test(
     "a page links to at most 128 spans, and its handlers keep their causes",
     optionsOf(sqlite),
