@@ -24,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +46,9 @@ class ReadModelTablesTest {
     private static final OrderFixture.Event PLACED =
             new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
     private static final OrderFixture.Event PAID = new OrderFixture.Paid("cash");
+
+    /** Roles outlive a test's database. */
+    private final String role = "tenant_" + UUID.randomUUID().toString().replace('-', '_');
 
     private final String kind;
     private final DataSource database;
@@ -192,25 +196,60 @@ class ReadModelTablesTest {
 
     @Test
     void rowLevelSecurity_doesNotMakeATableLookEmptied() throws SQLException {
-        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
-        run(
-                """
-                DROP ROLE IF EXISTS tenant_user; CREATE ROLE tenant_user;
-                GRANT ALL ON SCHEMA public TO tenant_user; GRANT ALL ON unpaid TO tenant_user;
-                ALTER TABLE unpaid ENABLE ROW LEVEL SECURITY;
-                CREATE POLICY own ON unpaid USING (stream = current_setting('app.tenant'))
-                """);
-        Subscription running =
-                unpaid.intoSql(
-                        FaultyDatabase.initialized(database, "SET ROLE tenant_user"),
-                        (transaction, events) -> {
-                            SqlDatabase.update(transaction, "SET LOCAL app.tenant = 'order-1'");
-                            apply(transaction, events);
-                        });
+        secureTable();
+        Subscription running = startAsTenant(unpaid, "order-1");
 
         assertThat(running.awaitPast(append("order-1", PLACED), TIMEOUT)).isTrue();
         assertThat(running.awaitPast(append("order-1", PLACED), TIMEOUT)).isTrue();
         assertThat(rows()).hasSize(2);
+    }
+
+    @Test
+    void rowLevelSecurity_doesNotHideALostCheckpoint() throws SQLException {
+        secureTable();
+        Subscription running = startAsTenant(unpaid, "order-1");
+        assertThat(running.awaitPast(append("order-1", PLACED), TIMEOUT)).isTrue();
+        running.close();
+        running.join();
+        run("DROP TABLE sierra_positions, sierra_selections");
+
+        assertStops(startAsTenant(unpaid, "order-1"), "also hidden or deleted ones");
+        assertThat(rows()).hasSize(1);
+    }
+
+    @Test
+    void rowLevelSecurity_letsAnotherTenantShareTheTable() throws SQLException {
+        secureTable();
+        Subscription first = startAsTenant(unpaid.streamsWithPrefix("order-1"), "order-1");
+        assertThat(first.awaitPast(append("order-1", PLACED), TIMEOUT)).isTrue();
+
+        Subscription second =
+                startAsTenant(
+                        orders.processor("other", 1).tables("unpaid").streamsWithPrefix("order-2"),
+                        "order-2");
+
+        assertThat(second.awaitPast(append("order-2", PLACED), TIMEOUT)).isTrue();
+        assertThat(rows()).hasSize(2);
+    }
+
+    private void secureTable() throws SQLException {
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
+        run(
+                """
+                CREATE ROLE %1$s; GRANT ALL ON SCHEMA public TO %1$s; GRANT ALL ON unpaid TO %1$s;
+                ALTER TABLE unpaid ENABLE ROW LEVEL SECURITY;
+                CREATE POLICY own ON unpaid USING (stream = current_setting('app.tenant'))
+                """
+                        .formatted(role));
+    }
+
+    private Subscription startAsTenant(Processor<OrderFixture.Event> processor, String tenant) {
+        return processor.intoSql(
+                FaultyDatabase.initialized(database, "SET ROLE " + role),
+                (transaction, events) -> {
+                    SqlDatabase.update(transaction, "SET LOCAL app.tenant = '" + tenant + "'");
+                    apply(transaction, events);
+                });
     }
 
     @Test

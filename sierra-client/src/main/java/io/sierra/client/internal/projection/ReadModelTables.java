@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * unless a projection that starts from now has yet to create them all.
  */
 public final class ReadModelTables {
+    private static final String SECURED_ROWS =
+            " (under row-level security, also hidden or deleted ones)";
+
     private final String processor;
     private final List<TableName> names;
     private final IntSupplier partitions;
@@ -78,7 +81,7 @@ public final class ReadModelTables {
         Observation seen = tables.observe(changes, /* lock= */ "");
         Optional<String> withRows = seen.current().filled().stream().sorted().findFirst();
         if (withRows.isEmpty()) {
-            withRows = tables.securedTableWithRows(changes.connection());
+            withRows = tables.securedTableWithRows(changes);
         }
         Map<Integer, Long> positions = changes.positions();
         requireOwner(seen);
@@ -87,8 +90,11 @@ public final class ReadModelTables {
         boolean hasAllCheckpoints = positions.size() >= partitions.getAsInt();
         if (withRows.isPresent() && (isFirstStart ? positions.isEmpty() : !hasAllCheckpoints)) {
             throw new ProjectionException(
-                    "%s lacks checkpoints, but table %s has rows, so events would be applied twice. Restore the rows of sierra_positions, or start over with rebuild(...)"
-                            .formatted(processor, withRows.get()));
+                    "%s lacks checkpoints, but table %s has rows%s, so events would be applied twice. Restore the rows of sierra_positions, or start over with rebuild(...)"
+                            .formatted(
+                                    processor,
+                                    withRows.get(),
+                                    seen.current().filled().isEmpty() ? SECURED_ROWS : ""));
         }
         Optional<String> lost = seen.lostTable();
         if (lost.isPresent() && hasProgress(positions)) {

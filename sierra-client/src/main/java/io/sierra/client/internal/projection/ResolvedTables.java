@@ -115,19 +115,44 @@ record ResolvedTables(String schema, List<TableName> plain, List<TableName> secu
                 note == null ? null : ReadModelDefinition.parse(note), definitionWith(filled));
     }
 
-    /** Returns a secured table in which the connection sees a row. */
-    Optional<String> securedTableWithRows(Connection connection) throws SQLException {
+    /**
+     * Returns a secured table that may have rows of this projection. Only its storage reveals the
+     * rows that need a handler's settings, and these rows may also belong to another tenant.
+     */
+    Optional<String> securedTableWithRows(SqlOperations changes) throws SQLException {
         for (TableName table : secured) {
-            Savepoint before = connection.setSavepoint();
-            try {
-                String sql = "SELECT 1 FROM %s LIMIT 1".formatted(table.sql());
-                if (!SqlDatabase.query(connection, row -> true, sql).isEmpty()) {
-                    return Optional.of(table.table());
-                }
-            } catch (SQLException e) { // the policy needs a setting that only the handler makes
-                connection.rollback(before);
+            if (showsRows(changes.connection(), table)
+                    || (changes.dialect().occupiesStorage(changes.connection(), table)
+                            && !isShared(table, changes))) {
+                return Optional.of(table.table());
             }
         }
         return Optional.empty();
+    }
+
+    private static boolean showsRows(Connection connection, TableName table) throws SQLException {
+        Savepoint before = connection.setSavepoint();
+        try {
+            String sql = "SELECT 1 FROM %s LIMIT 1".formatted(table.sql());
+            return !SqlDatabase.query(connection, row -> true, sql).isEmpty();
+        } catch (SQLException e) { // the policy needs a setting that only the handler makes
+            connection.rollback(before);
+            return false;
+        }
+    }
+
+    /** Returns true if the definition of another processor lists the table. */
+    private boolean isShared(TableName table, SqlOperations changes) throws SQLException {
+        String sql =
+                "SELECT selection FROM sierra_selections WHERE processor LIKE ? AND processor <> ?";
+        return SqlDatabase.query(
+                        changes.connection(),
+                        row -> ReadModelDefinition.parse(row.getString(1)),
+                        sql,
+                        "%#" + ReadModelDefinition.NOTE,
+                        changes.rowOfNote(ReadModelDefinition.NOTE))
+                .stream()
+                .anyMatch(other ->
+                        other.schema().equals(schema) && other.tables().contains(table.table()));
     }
 }

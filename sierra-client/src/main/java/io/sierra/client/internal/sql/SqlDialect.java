@@ -67,6 +67,17 @@ public enum SqlDialect {
             String sql = "SELECT pg_catalog.row_security_active(CAST(? AS text))";
             return SqlDatabase.query(connection, row -> row.getBoolean(1), sql, table.sql()).get(0);
         }
+
+        @Override
+        public boolean occupiesStorage(Connection connection, TableName table) throws SQLException {
+            String sql =
+                    """
+                    SELECT pg_relation_size(root) > 0
+                        OR EXISTS (SELECT FROM pg_partition_tree(root) WHERE pg_relation_size(relid) > 0)
+                    FROM to_regclass(CAST(? AS text)) AS root\
+                    """;
+            return SqlDatabase.query(connection, row -> row.getBoolean(1), sql, table.sql()).get(0);
+        }
     },
     /** MySQL and MariaDB. The binary collation compares names exactly, including case. */
     MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
@@ -181,6 +192,11 @@ public enum SqlDialect {
 
     /** Returns true if row-level security decides which rows of a table the connection sees. */
     public boolean hidesRows(Connection connection, TableName table) throws SQLException {
+        return false;
+    }
+
+    /** Returns true if a table that {@link #hidesRows} has pages, even with only deleted rows. */
+    public boolean occupiesStorage(Connection connection, TableName table) throws SQLException {
         return false;
     }
 
