@@ -370,7 +370,7 @@ public final class CommandHandler<C, S, E> {
             } catch (ConflictException e) {
                 if (!wasDeleted && e.isStreamMissing()) {
                     wasDeleted = true; // the stream was deleted; this does not count as an attempt
-                } else if (attempt++ == attempts) {
+                } else if (!turns.wasReleased() && attempt++ == attempts) {
                     throw e;
                 }
                 turns.awaitTurn(stream);

@@ -72,7 +72,17 @@ public final class ConflictRetryQueue {
 
         private long backoffMillis = FIRST_BACKOFF_MILLIS;
 
+        private boolean wasReleased;
+
         private Participant() {}
+
+        /**
+         * Returns true if an overdue turn has ended the last wait. All waiting commands then ran at
+         * once, so a conflict among them does not count as a failed attempt.
+         */
+        public boolean wasReleased() {
+            return wasReleased;
+        }
 
         public boolean hasTurn() {
             return passed != null;
@@ -99,7 +109,7 @@ public final class ConflictRetryQueue {
                 }
                 CompletableFuture<Ending> next = new CompletableFuture<>();
                 passed = next;
-                var unused = enqueue(stream, next).start().get();
+                wasReleased = enqueue(stream, next).start().get() == Ending.OVERDUE;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new UnavailableException(

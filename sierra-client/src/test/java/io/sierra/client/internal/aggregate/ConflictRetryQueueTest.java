@@ -39,6 +39,9 @@ class ConflictRetryQueueTest {
                 Participant nested = turns.participant()) {
             outer.awaitTurn("a");
             nested.awaitTurn("a");
+
+            assertThat(outer.wasReleased()).isFalse();
+            assertThat(nested.wasReleased()).isTrue();
         }
 
         assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(maxTurn.toNanos());
