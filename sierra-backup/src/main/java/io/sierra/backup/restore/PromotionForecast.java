@@ -85,13 +85,19 @@ final class PromotionForecast {
         }
     }
 
-    /** Checks that the promotion fits, and leaves the space that the server needs for appends. */
-    void checkSpace(long deltaBytes) throws IOException {
+    /**
+     * Checks that the promotion fits, and leaves the space that the server needs for appends.
+     *
+     * @param coldBytes the free space in cold storage, or 0
+     */
+    void checkSpace(long deltaBytes, long coldBytes) throws IOException {
         long segmentBytes = base.store().segmentSizeBytes();
         long neededBytes = BulkWritePolicy.of(device, segmentBytes).floorBytes();
         if (BackupId.isBase(base.id())) {
-            neededBytes += 2 * deltaBytes; // with their frames and indexes
-            neededBytes += bytesToRewrite();
+            long newBytes = 2 * deltaBytes; // with their frames and indexes
+            // All but the open segments can move to cold storage during the promotion.
+            long openBytes = Math.min(newBytes, base.store().bucketCount() * segmentBytes);
+            neededBytes += Math.max(openBytes, newBytes - coldBytes) + bytesToRewrite();
         }
         long usableBytes = device.usableBytes();
         if (usableBytes < neededBytes) {

@@ -61,16 +61,19 @@ public record StandbyDataDirectory(
         try (BaseBackupCopier copy =
                 new BaseBackupCopier(source, base, Long.MAX_VALUE, device, settings, listener)) {
             forecast.checkTarget();
-            status = update(copy, base, recoveryPoint, now);
+            status = update(copy, base, forecast, recoveryPoint, now);
         }
         forecast.recordVerifiedDeltas();
-        forecast.checkSpace(status.deltaBytes());
         forecast.requireSuccess();
         return status;
     }
 
     private Status update(
-            BaseBackupCopier copy, BackupManifest base, Instant recoveryPoint, Instant now)
+            BaseBackupCopier copy,
+            BackupManifest base,
+            PromotionForecast forecast,
+            Instant recoveryPoint,
+            Instant now)
             throws IOException {
         copy.scrub(now.toEpochMilli());
         if (settings.compresses() && hasSpaceToCompress(base)) {
@@ -80,10 +83,11 @@ public record StandbyDataDirectory(
                 new HashMap<>(),
                 /* salvages= */ false,
                 /* erasures= */ _ -> true,
-                (segments, _) -> {
+                (segments, cold) -> {
                     int downloaded = copyAndRecord(segments, base, now);
                     segments.finishPreparation(copy.deltaBytes());
                     requireNoLoss(base, segments.losses());
+                    forecast.checkSpace(copy.deltaBytes(), cold.usableBytes());
                     return new Status(
                             base,
                             recoveryPoint,
