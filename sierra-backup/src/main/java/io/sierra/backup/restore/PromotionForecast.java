@@ -92,7 +92,9 @@ final class PromotionForecast {
      */
     void checkSpace(long deltaBytes, long coldBytes) throws IOException {
         long segmentBytes = base.store().segmentSizeBytes();
-        long neededBytes = BulkWritePolicy.of(device, segmentBytes).floorBytes();
+        // With cold storage, the server frees the space for its appends itself.
+        long appendBytes = coldBytes < segmentBytes ? segmentBytes : 0;
+        long neededBytes = BulkWritePolicy.of(device, appendBytes).floorBytes();
         if (BackupId.isBase(base.id())) {
             long newBytes = 2 * deltaBytes; // with their frames and indexes
             // All but the open segments can move to cold storage during the promotion.
