@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,9 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
     private final long nowMillis;
     private final BackupListener listener;
     private final List<BucketBackupWriter> buckets = new ArrayList<>();
+
+    /** Each partition's last event; null if the buckets must search their segments for it. */
+    private @Nullable Map<Integer, LastEvent> lastEvents;
 
     public BackupWriter(
             BackupTarget target, StoreMetadata store, long nowMillis, BackupListener listener) {
@@ -44,6 +49,21 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
         return writer;
     }
 
+    /**
+     * Takes the last events of the reused base from its checkpoint. The search for the last event
+     * of an idle partition could otherwise read the whole base.
+     */
+    public void takeLastEventsFrom(BackupPositions base) {
+        Map<Integer, LastEvent> known = new HashMap<>();
+        for (int id = 0; id < store.partitionCount(); id++) {
+            LastEvent last = base.lastEventOf(id);
+            if (last != null) {
+                known.put(id, last);
+            }
+        }
+        lastEvents = known;
+    }
+
     BucketBackupWriter addBucket(List<SegmentCopy> earlier) throws IOException {
         buckets.add(
                 new BucketBackupWriter(
@@ -62,13 +82,18 @@ public final class BackupWriter implements BackupEventSink.Appender, Closeable {
 
     @Override
     public @Nullable LastEvent lastEventOf(int partitionId) throws IOException {
-        return bucketOf(partitionId).lastEventOf(partitionId);
+        return lastEvents == null
+                ? bucketOf(partitionId).lastEventOf(partitionId)
+                : lastEvents.get(partitionId);
     }
 
     @Override
     public void add(int partitionId, List<EventBackup.Event> transaction, long[] timestampsNanos)
             throws IOException {
         bucketOf(partitionId).add(partitionId, transaction, timestampsNanos);
+        if (lastEvents != null) {
+            lastEvents.put(partitionId, LastEvent.of(transaction));
+        }
     }
 
     @Override

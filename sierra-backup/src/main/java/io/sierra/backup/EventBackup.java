@@ -11,6 +11,7 @@ import io.sierra.protocol.id.SystemStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
@@ -116,6 +117,11 @@ public final class EventBackup {
         /** Returns the accepted loss that includes a sequence, or null if the source knows none. */
         default @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
             return null;
+        }
+
+        /** Returns the part of a continuous backup from which the store was restored, if known. */
+        default Optional<RestoreOrigin.Chain> origin() {
+            return Optional.empty();
         }
 
         /** Identifies the last accepted loss, as of the last cut. */

@@ -147,6 +147,16 @@ public final class RecoveryPoints {
                                 .orElse(BackupId.millisOf(bases.getLast()))));
     }
 
+    /** Returns the entry of the newest recovery point, unless it is corrupt or there is none. */
+    public Optional<DeltaHeader> newestDelta() throws IOException {
+        List<String> bases = target.baseIds();
+        return bases.isEmpty()
+                ? Optional.empty()
+                : log.newestAfter(
+                        BackupId.deltaOf(bases.getLast()) - 1,
+                        delta -> delta.kind() != DeltaHeader.Kind.FENCE);
+    }
+
     /** Describes the problem if the newest recovery point is in the future. */
     public static Optional<String> clockProblem(Instant newest) {
         return Optional.of(newest)
@@ -179,11 +189,7 @@ public final class RecoveryPoints {
             List<String> ids = target.ids();
             return ids.isEmpty() ? Set.of() : target.markedLagging(ids.getLast());
         }
-        return log.newestAfter(
-                        BackupId.deltaOf(bases.getLast()) - 1,
-                        delta -> delta.kind() != DeltaHeader.Kind.FENCE)
-                .map(DeltaHeader::lagging)
-                .orElse(Set.of());
+        return newestDelta().map(DeltaHeader::lagging).orElse(Set.of());
     }
 
     /**
@@ -222,7 +228,8 @@ public final class RecoveryPoints {
         return Optional.empty();
     }
 
-    Optional<DeltaHeader> entryOf(String id) throws IOException {
+    /** Returns the entry of the log with which a base ends, if it is intact. */
+    public Optional<DeltaHeader> entryOf(String id) throws IOException {
         return BackupId.isBase(id) ? log.headerIfIntact(BackupId.deltaOf(id)) : Optional.empty();
     }
 

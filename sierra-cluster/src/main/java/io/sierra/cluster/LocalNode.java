@@ -58,6 +58,7 @@ import io.sierra.storage.meta.BackupRequestFiles;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.DirectoryRole;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.io.IOException;
@@ -74,6 +75,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -134,6 +136,9 @@ public final class LocalNode implements Node {
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
         SharedComponents shared = sharedComponents();
+        if (shared == null) {
+            store.restoreState().update(RestoreState::acceptingAnyCopies);
+        }
         this.reader = shared == null ? store.reader() : shared.remote().reader();
         this.known = shared == null ? null : shared.remote().known();
         this.ages = new SegmentAges(store, device, clock);
@@ -474,6 +479,16 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public RestoreState restoreState() {
+        return store.restoreState().state();
+    }
+
+    @Override
+    public boolean changeRestoreState(UnaryOperator<RestoreState> change) throws IOException {
+        return store.restoreState().update(change);
+    }
+
+    @Override
     public SegmentAges ages() {
         return ages;
     }
@@ -550,6 +565,9 @@ public final class LocalNode implements Node {
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
+        if (StoreSeal.rejects(store, request)) {
+            return new Failure.Sealed();
+        }
         if (options.cluster() != null) {
             return writePath.offer(request); // another node may accept the append
         }

@@ -28,6 +28,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.healing.HealingStatus;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -257,6 +259,20 @@ public interface Node extends AutoCloseable {
     /** Returns the service that fires deadlines; null if there is none. */
     default @Nullable DeadlineService deadlines() {
         return null;
+    }
+
+    /** Returns whether the store was restored or replaced, and what follows from that. */
+    default RestoreState restoreState() {
+        return RestoreState.INITIAL;
+    }
+
+    /**
+     * Durably changes the {@link #restoreState}, which the other nodes then adopt. Blocks.
+     *
+     * @return false if the change had no effect
+     */
+    default boolean changeRestoreState(UnaryOperator<RestoreState> change) throws IOException {
+        throw new IOException("this node has no data directory");
     }
 
     /** Returns true if this node believes that it leads the partition. */

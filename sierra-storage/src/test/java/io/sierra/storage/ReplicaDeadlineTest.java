@@ -15,6 +15,7 @@ import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
@@ -119,6 +120,7 @@ final class ReplicaDeadlineTest {
                         store.partitioning(),
                         store.engine().reader(),
                         disk,
+                        () -> RestoreState.INITIAL,
                         DeadlineOptions.DEFAULT.withClock(() -> Instant.ofEpochMilli(millis)),
                         DeadlineClock.Peers.NONE,
                         store.engine().readCacheBudget());

@@ -3,14 +3,18 @@ package io.sierra.backup.continuous;
 import io.sierra.backup.Backup;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
+import io.sierra.backup.BackupPositions;
 import io.sierra.backup.BackupPruner;
 import io.sierra.backup.BackupTarget;
 import io.sierra.backup.BackupWriter;
 import io.sierra.backup.DeltaHeader;
 import io.sierra.backup.DeltaLog;
+import io.sierra.backup.DeltasSinceRestore;
+import io.sierra.backup.DivergedStoreException;
 import io.sierra.backup.EventBackup;
 import io.sierra.backup.UndoneErasureTracker;
 import io.sierra.backup.targets.BackupId;
+import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,8 +23,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts or restarts a continuous backup by reading a full backup (a <i>base</i>) from the server,
@@ -78,51 +84,131 @@ final class DeltaChainStarter {
         }
         StoreMetadata layout =
                 EventBackup.inLayoutOf(previous, store, target.storeId().orElseThrow());
-        boolean reusesFiles = !takesOver && previous != null && isOfThisHistory(previous.id());
-        DeltaHeader fence = fence(witness.getAsLong(), listener);
-        EventBackup copier = new EventBackup(layout, source, target, listener, clock);
-        try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
-                DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
-            EventBackup.Cut cut =
-                    copier.copyAfter(
-                            reusesFiles ? previous : null,
-                            rereads,
-                            Objects.requireNonNull(copier.cutAgain()),
-                            writer);
-            if (previous != null && reusesFiles && !rereads && !copier.lagging().isEmpty()) {
-                copier.keepErasuresAfter(previous, writer);
+        boolean isOwn = previous != null && isOfThisHistory(previous.id());
+        Optional<RestoredBase> restored =
+                isOwn || rereads || source.origin().isEmpty()
+                        ? Optional.empty()
+                        : RestoredBase.find(target, log, source.origin().get());
+        BaseReader reader =
+                new BaseReader(
+                        layout, source, fence(witness.getAsLong(), listener), witness, listener);
+        try {
+            Optional<Backup.Result> extended =
+                    restored.isPresent() ? reader.tryToExtend(restored.get()) : Optional.empty();
+            if (extended.isPresent()) {
+                return extended.get();
             }
-            checkpoint.addCheckpoint(store.partitionCount());
-            DeltaHeader start =
-                    checkpoint.commit(
-                            DeltaHeader.Kind.START,
-                            Math.max(
-                                    fence.millis(),
-                                    log.plausibleTime(
-                                            copier.cutMillis(),
-                                            fence.millis(),
-                                            witness.getAsLong(),
-                                            fence.number(),
-                                            listener)),
-                            copier.requiredSettings(),
-                            cut.isOfOneInstant(),
-                            copier.lagging());
-            if (start == null) {
-                throw new IOException("another backup has started a new base");
-            }
-            Backup.Result base = writer.finish(start);
+            boolean reusesFiles = isOwn && !takesOver;
+            Backup.Result base =
+                    reader.read(reusesFiles ? previous : null, /* heads= */ null, rereads);
             if (previous != null
                     && (!reusesFiles
                             || rereads
                             || !BackupId.isBase(previous.id())
                             || UndoneErasureTracker.isUnchecked(target))) {
-                UndoneErasureTracker.recordAndReport(
-                        target, base.manifest(), history, start.lagging(), listener);
+                reader.searchUndoneErasures(base);
             }
             return base;
         } catch (IOException | RuntimeException e) {
             new BackupPruner(target).removeUnreferencedFiles();
             throw e;
+        }
+    }
+
+    /** Reads the base that follows a fence. */
+    private final class BaseReader {
+        private final StoreMetadata layout;
+        private final EventBackup.Source source;
+        private final DeltaHeader fence;
+        private final LongSupplier witness;
+        private final BackupListener listener;
+        private Set<Integer> lagging = Set.of();
+
+        BaseReader(
+                StoreMetadata layout,
+                EventBackup.Source source,
+                DeltaHeader fence,
+                LongSupplier witness,
+                BackupListener listener) {
+            this.layout = layout;
+            this.source = source;
+            this.fence = fence;
+            this.witness = witness;
+            this.listener = listener;
+        }
+
+        /**
+         * Checks only the lengths of the reused files, whose checksums the continuous backup
+         * verifies later. Returns empty if the store does not continue the base.
+         */
+        Optional<Backup.Result> tryToExtend(RestoredBase restored) throws IOException {
+            target.limitChecksumsTo(_ -> false);
+            Backup.Result base;
+            try {
+                base = read(restored.manifest(), restored.heads(), /* rereads= */ false);
+            } catch (DivergedStoreException | CorruptBackupTargetException e) {
+                listener.notReused(String.valueOf(e.getMessage()));
+                return Optional.empty();
+            }
+            if (!lagging.isEmpty()
+                    || UndoneErasureTracker.isUnchecked(target)
+                    || DeltasSinceRestore.read(log, restored.origin()).mayErase()) {
+                searchUndoneErasures(base);
+            }
+            return Optional.of(base);
+        }
+
+        /**
+         * Reads the events, and writes the entry with which the base ends.
+         *
+         * @param reused the backup whose intact files the base shares, or null
+         * @param heads the last events of that backup, or null if they are unknown
+         */
+        Backup.Result read(
+                @Nullable BackupManifest reused, @Nullable BackupPositions heads, boolean rereads)
+                throws IOException {
+            EventBackup copier = new EventBackup(layout, source, target, listener, clock);
+            try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
+                    DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
+                if (heads != null) {
+                    writer.takeLastEventsFrom(heads);
+                }
+                EventBackup.Cut cut =
+                        copier.copyAfter(
+                                reused, rereads, Objects.requireNonNull(copier.cutAgain()), writer);
+                if (reused != null && !rereads && !copier.lagging().isEmpty()) {
+                    copier.keepErasuresAfter(reused, writer);
+                }
+                checkpoint.addCheckpoint(layout.partitionCount());
+                DeltaHeader start =
+                        checkpoint.commit(
+                                DeltaHeader.Kind.START,
+                                timeOf(copier),
+                                copier.requiredSettings(),
+                                cut.isOfOneInstant(),
+                                copier.lagging());
+                if (start == null) {
+                    throw new IOException("another backup has started a new base");
+                }
+                lagging = start.lagging();
+                return writer.finish(start);
+            }
+        }
+
+        private long timeOf(EventBackup copier) throws IOException {
+            return Math.max(
+                    fence.millis(),
+                    log.plausibleTime(
+                            copier.cutMillis(),
+                            fence.millis(),
+                            witness.getAsLong(),
+                            fence.number(),
+                            listener));
+        }
+
+        void searchUndoneErasures(Backup.Result base) throws IOException {
+            UndoneErasureTracker.recordAndReport(
+                    target, base.manifest(), history, lagging, listener);
         }
     }
 

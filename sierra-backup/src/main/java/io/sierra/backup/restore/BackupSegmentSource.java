@@ -8,6 +8,7 @@ import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

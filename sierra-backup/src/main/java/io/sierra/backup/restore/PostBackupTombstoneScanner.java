@@ -65,6 +65,8 @@ public final class PostBackupTombstoneScanner {
     private final TombstoneSpool spool;
     private final Consumer<RestoreProblem> onProblem;
 
+    private final LaterUserChanges userChanges = new LaterUserChanges();
+
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
 
@@ -143,6 +145,11 @@ public final class PostBackupTombstoneScanner {
         contents = source.contents();
 
         ids = contents.readable().stream().map(BackupManifest::id).toList();
+    }
+
+    /** Returns the changes to user accounts that the scans have passed, in any later history. */
+    LaterUserChanges userChanges() {
+        return userChanges;
     }
 
     /** Collects only the tombstones of the deltas that continue the backup without a break. */
@@ -379,6 +386,9 @@ public final class PostBackupTombstoneScanner {
                     event.streamId(),
                     stored.partitionKey(),
                     event.metadata());
+            if (LaterUserChanges.isUserStream(event.streamId(), stored.partitionKey())) {
+                userChanges.add(event.name(), event.payload());
+            }
         }
         if (Tombstone.isTombstone(partitionId, stored.partitionKey(), event)) {
             long nanos = TimeUnit.MILLISECONDS.toNanos(event.timestampMillis());
@@ -534,7 +544,7 @@ public final class PostBackupTombstoneScanner {
             addTombstone(scanned, frame.firstSequence(), tombstone, payloadOf(frame));
         }
         if (!isRestored) {
-            collectSnapshots(frame, scanned);
+            collectSnapshotsAndUsers(frame, scanned);
         }
         if (isRestored) {
             long sequence = Math.min(last, frame.endSequence() - 1);
@@ -552,7 +562,8 @@ public final class PostBackupTombstoneScanner {
         return tombstone.payloadBytes();
     }
 
-    private void collectSnapshots(FrameReader frame, ScanResult scanned) throws IOException {
+    private void collectSnapshotsAndUsers(FrameReader frame, ScanResult scanned)
+            throws IOException {
         for (frame.rewindEvents(); frame.nextEvent(); ) {
             addSnapshot(
                     scanned,
@@ -560,6 +571,9 @@ public final class PostBackupTombstoneScanner {
                     frame.streamId(),
                     frame.partitionKey(),
                     frame.metadataBytes());
+            if (LaterUserChanges.isUserStream(frame.streamId(), frame.partitionKey())) {
+                userChanges.add(frame.nameBytes(), frame.payloadBytes());
+            }
         }
     }
 

@@ -13,9 +13,11 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Applies, during a restore, the erasures (deletions of event contents) that happened after the
@@ -36,7 +38,7 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
     private final TombstoneSpool spool;
     private final TombstoneSpool undecided;
     private boolean hasScanned;
-    private boolean hasErased;
+    private final Set<SegmentId> erased = new HashSet<>();
 
     public PreArchiveTombstoneApplier(
             BackupTarget source,
@@ -107,10 +109,10 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
                                 .previousDataEnd(),
                         /* sha256= */ "",
                         /* damages= */ List.of());
-        hasErased |=
-                new SpooledErasureApplier(
-                                spool, backup, SegmentContentHints.NONE, BackupListener.NONE)
-                        .applyTo(List.of(local), device);
+        if (new SpooledErasureApplier(spool, backup, SegmentContentHints.NONE, BackupListener.NONE)
+                .applyTo(List.of(local), device)) {
+            erased.add(segment);
+        }
         return !new SpooledErasureApplier(
                         undecided, backup, SegmentContentHints.NONE, BackupListener.NONE)
                 .mayConcern(local, device);
@@ -139,7 +141,11 @@ public final class PreArchiveTombstoneApplier implements ColdStorageMover.Eraser
     }
 
     public boolean hasErased() {
-        return hasErased;
+        return !erased.isEmpty();
+    }
+
+    Set<SegmentId> erasedSegments() {
+        return erased;
     }
 
     @Override

@@ -11,7 +11,10 @@ import io.sierra.backup.RecoveryPoints;
 import io.sierra.backup.RemovedEntriesFile;
 import io.sierra.backup.RestoreProblem;
 import io.sierra.backup.targets.CorruptBackupTargetException;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.StoreOptions;
 import io.sierra.storage.age.ClockJumpDetector;
+import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
 import io.sierra.storage.check.IncompletePartitionMarker;
@@ -43,6 +46,9 @@ import java.util.concurrent.TimeUnit;
  * files and all reads of the backup target.
  */
 final class RestoreAttempt {
+    /** Short, because a restore with many tombstones waits for their compaction. */
+    private static final long COMPACTION_DELAY_MILLIS = 2_000;
+
     private final BackupTarget source;
     private final RecoveryPoints points;
     private final Device device;
@@ -86,6 +92,7 @@ final class RestoreAttempt {
     RestoreResult run(
             long untilMillis, String requiredId, Map<SegmentCopy, String> corrupt, boolean salvages)
             throws IOException {
+        RestoreOriginRecorder origin = new RestoreOriginRecorder(source, manifest);
         boolean hasDeltas = BaseBackupCopier.hasDeltas(manifest, untilMillis);
         RestoreResult result;
         try (BaseBackupCopier base =
@@ -114,7 +121,7 @@ final class RestoreAttempt {
                                     removeMisplacedPartitions(segments.rewritingDevice());
                                     removeUncommittedEntries(segments.rewritingDevice());
                                 }
-                                return build(segments, prepared, early, cold);
+                                return build(segments, prepared, early, cold, origin);
                             });
             prepared.forgetAll();
         }
@@ -211,13 +218,17 @@ final class RestoreAttempt {
             SegmentRestorePipeline segments,
             StandbySegmentSet prepared,
             PreArchiveTombstoneApplier early,
-            ColdStorageMover cold)
+            ColdStorageMover cold,
+            RestoreOriginRecorder origin)
             throws IOException {
         Map<Integer, String> offlineReasons;
+        RevokedUsers users;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
+            LaterUserChanges userChanges = scanLaterBackups(spool, segments);
             boolean hasErased = applyLaterErasures(spool, segments);
             cold.onAllErasuresApplied();
             offlineReasons = segments.finish(manifest);
+            segments.recordChecksums(early.erasedSegments());
             if (hasErased || early.hasErased()) {
                 store =
                         store.withAlso(
@@ -229,7 +240,7 @@ final class RestoreAttempt {
             if (store.features().contains(FormatFeatures.EXPIRED)) {
                 recordTimeOfBackup();
             }
-            writeTombstones(spool, prepared, cold);
+            users = appendLaterChanges(spool, userChanges, prepared, cold);
             segments.completeMoves(); // of the store that has received the tombstones
         }
         manifest.damages()
@@ -239,6 +250,13 @@ final class RestoreAttempt {
         recordEarlyEnds();
         new BucketsCreatedMarker(device).record();
         HistoryIdFile.HISTORY.create(device);
+        boolean holdsDeadlines =
+                segments.hasDeadlineRecords() && (settings.isDrill() || !origin.isNewest(manifest));
+        origin.write(
+                device,
+                manifest,
+                /* isComplete= */ problems.isEmpty() && deletions != PostBackupDeletionPolicy.NONE,
+                holdsDeadlines);
         if (settings.isDrill()) {
             RestoreDrillArchiveGuard.mark(device, Instant.parse(manifest.finishedAt()));
         }
@@ -255,34 +273,68 @@ final class RestoreAttempt {
                 problems,
                 source.isPartial(manifest.id()),
                 segments.hasDeadlineRecords(),
+                holdsDeadlines,
+                users,
                 prepared.isStandby(),
                 coldDirectory);
+    }
+
+    /** Collects the later tombstones in the spool, and returns the later changes to users. */
+    private LaterUserChanges scanLaterBackups(TombstoneSpool spool, SegmentRestorePipeline pipeline)
+            throws IOException {
+        PostBackupTombstoneScanner later =
+                new PostBackupTombstoneScanner(
+                        source,
+                        pipeline.rewritingDevice(),
+                        manifest,
+                        listener,
+                        deletions,
+                        spool,
+                        problems::add);
+        later.scanAll();
+        return deletions == PostBackupDeletionPolicy.NONE
+                ? new LaterUserChanges()
+                : later.userChanges();
     }
 
     /** Returns true if any segment had erased contents. */
     private boolean applyLaterErasures(TombstoneSpool spool, SegmentRestorePipeline pipeline)
             throws IOException {
-        Device segments = pipeline.rewritingDevice();
-        PostBackupTombstoneScanner later =
-                new PostBackupTombstoneScanner(
-                        source, segments, manifest, listener, deletions, spool, problems::add);
-        later.scanAll();
         return deletions != PostBackupDeletionPolicy.NONE
                 && new SpooledErasureApplier(spool, manifest, pipeline.preview(), listener)
-                        .applyTo(manifest.segments(), segments);
+                        .applyTo(manifest.segments(), pipeline.rewritingDevice());
     }
 
-    private void writeTombstones(
-            TombstoneSpool spool, StandbySegmentSet prepared, ColdStorageMover cold)
+    /** Appends the tombstones and disables the changed users. Opens the store only if necessary. */
+    private RevokedUsers appendLaterChanges(
+            TombstoneSpool spool,
+            LaterUserChanges userChanges,
+            StandbySegmentSet prepared,
+            ColdStorageMover cold)
             throws IOException {
         Device unfinished = new IncompleteRestoreDevice(device);
         store.write(unfinished);
         TombstoneReplayer replayer = new TombstoneReplayer(spool, deletions, manifest, listener);
-        if (!replayer.prepare()) {
-            return;
+        boolean hasTombstones = replayer.prepare();
+        if (!hasTombstones && userChanges.isEmpty()) {
+            return RevokedUsers.NONE;
         }
         prepared.forgetAll();
-        replayer.applyTo(unfinished, store, cold);
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(store.partitionCount(), store.bucketCount())
+                        .withSegmentSizeBytes(store.segmentSizeBytes())
+                        .withEraseDelayMillis(COMPACTION_DELAY_MILLIS);
+        try (EventStore restored = EventStore.open(unfinished, options);
+                Archiver archiver = cold.archiverOf(restored.engine(), unfinished)) {
+            if (ColdStorageMover.isUsedBy(restored.engine())) {
+                archiver.start(); // or compaction would bring cold segments back to the local disk
+            }
+            if (hasTombstones) {
+                replayer.applyTo(restored);
+            }
+            return userChanges.applyTo(restored, listener);
+        }
     }
 
     /** Makes the server rewind the consumers of the partitions that end early. */

@@ -3,9 +3,11 @@ package io.sierra.backup.restore;
 import io.sierra.backup.RemovedEntriesFile;
 import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
 import io.sierra.storage.bucket.UnopenedBucket;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.meta.CloneId;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -33,6 +35,8 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
                     ArchiveOwnershipTransferMarker.FIRST_START,
                     "ends-early-",
                     "history-id",
+                    RestoreStateFile.PATH,
+                    RestoredSegmentChecksums.PATH,
                     TombstoneSpool.PATH,
                     BackupDirectoryLayout.SKIPPED_DELETIONS);
 

@@ -6,8 +6,10 @@ import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.SegmentContentHints;
 import io.sierra.backup.SegmentCopier;
 import io.sierra.storage.bucket.UnopenedBucket;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.storage.segment.SegmentId;
@@ -65,6 +67,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
 
     private final Set<SegmentId> unindexed = new TreeSet<>(OLDEST_FIRST);
     private final Set<SegmentId> corrupt = new HashSet<>();
+    private final Set<SegmentId> rewritten = new HashSet<>();
 
     /** The lengths of the segments whose indexing the progress does not include yet. */
     private final Map<SegmentId, Long> unreported = new HashMap<>();
@@ -337,6 +340,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     private void replace(SegmentId segment, String path) throws IOException {
         replaceIfCorrupt(segment.next()); // the new indexes depend on its header
         prepared.forget(segment);
+        rewritten.add(segment);
         bucketOf(segment).replace(segment, path);
         cold.onChanged(segment, bucketOf(segment).archive());
         onWritten(segment);
@@ -415,6 +419,25 @@ public final class SegmentRestorePipeline implements AutoCloseable {
             listener.warning(compressionProblem + "; " + nextCompressor + " will try again");
         }
         cold.warnIfShort(rule);
+    }
+
+    /**
+     * Records the sealed segments that still equal the backup's copies. Call after {@link #finish}.
+     *
+     * @param erased the segments that were rewritten without the {@link #rewritingDevice}
+     */
+    void recordChecksums(Set<SegmentId> erased) throws IOException {
+        RestoredSegmentChecksums checksums = new RestoredSegmentChecksums();
+        for (SegmentCopy copy : backup.manifest().segments()) {
+            SegmentId segment = backup.manifest().idOf(copy);
+            if (present.contains(segment)
+                    && present.contains(segment.next())
+                    && !rewritten.contains(segment)
+                    && !erased.contains(segment)) {
+                checksums.add(device, segment, segment.dataFile(), copy.sha256());
+            }
+        }
+        checksums.write(device);
     }
 
     /** Returns true if the restored store may have pending deadlines. */

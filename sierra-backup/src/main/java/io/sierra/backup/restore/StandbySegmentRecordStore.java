@@ -4,7 +4,9 @@ import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileChecksum;
 import io.sierra.storage.meta.BackupDirectoryLayout;
+import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Map;
@@ -26,14 +28,6 @@ record StandbySegmentRecordStore(Device device) {
         return BackupDirectoryLayout.preparedDirectory(bucketId);
     }
 
-    private static String nameOf(SegmentId segment) {
-        return "%010d.json".formatted(segment.segmentNumber());
-    }
-
-    static String pathOf(SegmentId segment) {
-        return directoryOf(segment.bucketId()) + "/" + nameOf(segment);
-    }
-
     /** Marks the directory as a standby. */
     void createDirectories(int bucketCount) throws IOException {
         for (int id = 0; id < bucketCount; id++) {
@@ -42,7 +36,7 @@ record StandbySegmentRecordStore(Device device) {
     }
 
     Optional<StandbySegmentRecord> read(SegmentId segment) {
-        return StandbySegmentRecord.read(device, pathOf(segment));
+        return StandbySegmentRecord.read(device, StandbySegmentRecord.pathOf(segment));
     }
 
     /**
@@ -73,7 +67,7 @@ record StandbySegmentRecordStore(Device device) {
                         bucket.hasDeadlineRecords(segment.segmentNumber()),
                         files,
                         nowMillis)
-                .write(device, pathOf(segment));
+                .write(device, StandbySegmentRecord.pathOf(segment));
     }
 
     private boolean isCompressed(SegmentId segment) throws IOException {
@@ -83,11 +77,11 @@ record StandbySegmentRecordStore(Device device) {
     }
 
     void update(SegmentId segment, StandbySegmentRecord newRecord) throws IOException {
-        newRecord.write(device, pathOf(segment));
+        newRecord.write(device, StandbySegmentRecord.pathOf(segment));
     }
 
     void delete(SegmentId segment) throws IOException {
-        device.delete(pathOf(segment));
+        device.delete(StandbySegmentRecord.pathOf(segment));
         device.syncDirectory(directoryOf(segment.bucketId()));
     }
 

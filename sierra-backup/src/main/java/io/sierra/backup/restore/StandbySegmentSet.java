@@ -2,12 +2,12 @@ package io.sierra.backup.restore;
 
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
-import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.ColdFileListing;
 import io.sierra.storage.bucket.SegmentCompressor;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;
+import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashMap;
@@ -73,32 +73,10 @@ public final class StandbySegmentSet {
         boolean isCurrent =
                 found.nextSha256().equals(next.sha256())
                         && found.indexVersion() == OfflineIndexFileManager.formatVersion()
-                        && hasExactly(segment, found.files());
+                        && found.describes(device, segment.directory());
         (isCurrent ? prepared : outdated).put(segment, found);
         hasCompressed |= found.isCompressed();
         hasDeadlineRecords |= found.hasDeadlineRecords();
-    }
-
-    /**
-     * Returns true if a segment's directory has files of these names and lengths, and no others.
-     */
-    private boolean hasExactly(SegmentId segment, Map<String, FileChecksum> files)
-            throws IOException {
-        if (!files.keySet().equals(Set.copyOf(device.list(segment.directory())))) {
-            return false;
-        }
-        for (Map.Entry<String, FileChecksum> file : files.entrySet()) {
-            String path = segment.directory() + "/" + file.getKey();
-            Optional<String> link = device.linkTarget(path);
-            long length =
-                    link.isPresent()
-                            ? BucketArchiver.lengthBytesIn(link.get())
-                            : device.storedLengthOf(path);
-            if (length != file.getValue().lengthBytes()) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** Returns true if the directory was a standby when the restore began. */
@@ -205,9 +183,7 @@ public final class StandbySegmentSet {
     /** Deletes the records of all segments that are not prepared. */
     void forgetOthers() throws IOException {
         records.deleteExcept(
-                segments().stream()
-                        .map(StandbySegmentRecordStore::pathOf)
-                        .collect(Collectors.toSet()));
+                segments().stream().map(StandbySegmentRecord::pathOf).collect(Collectors.toSet()));
     }
 
     /** Deletes all records. Call before a store opens the directory. */

@@ -10,12 +10,8 @@ import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.StoreOptions;
-import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.CheckpointStreamNaming;
 import io.sierra.storage.read.DeadlineStreamContentKind;
 import io.sierra.storage.read.EventReader;
@@ -49,9 +45,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Each step loads the shards of the {@link TombstoneSpool} in turn.
  */
 public final class TombstoneReplayer {
-
-    /** Short, because a restore with many tombstones waits for their compaction. */
-    private static final long COMPACTION_DELAY_MILLIS = 2_000;
 
     static final String NOT_ERASED =
             "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
@@ -270,36 +263,24 @@ public final class TombstoneReplayer {
     }
 
     /** Writes the tombstones, except in offline partitions. */
-    public void applyTo(Device device, StoreMetadata meta, ColdStorageMover cold)
-            throws IOException {
-        StoreOptions options =
-                StoreOptions.defaults()
-                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
-                        .withSegmentSizeBytes(meta.segmentSizeBytes())
-                        .withEraseDelayMillis(COMPACTION_DELAY_MILLIS);
-        try (EventStore store = EventStore.open(device, options);
-                Archiver archiver = cold.archiverOf(store.engine(), device)) {
-            if (ColdStorageMover.isUsedBy(store.engine())) {
-                archiver.start(); // or compaction would bring cold segments back to the local disk
+    public void applyTo(EventStore store) throws IOException {
+        long[] watermarks = store.engine().reader().watermarks(store.partitioning());
+        if (selected == PostBackupDeletionPolicy.ALL) {
+            forEachShard(store, () -> recordSnapshotKinds(store));
+        }
+        // Without a tombstone, a repair from the restored backup would undo an erasure.
+        forEachShard(
+                store,
+                () -> {
+                    for (SpooledTombstone erasure : erasures) {
+                        erase(store, erasure);
+                    }
+                });
+        if (selected == PostBackupDeletionPolicy.ALL) {
+            for (SpooledTombstone prefix : prefixes) {
+                expire(store, prefix, watermarks[prefix.erasure().partitionId()]);
             }
-            long[] watermarks = store.engine().reader().watermarks(meta.partitioning());
-            if (selected == PostBackupDeletionPolicy.ALL) {
-                forEachShard(store, () -> recordSnapshotKinds(store));
-            }
-            // Without a tombstone, a repair from the restored backup would undo an erasure.
-            forEachShard(
-                    store,
-                    () -> {
-                        for (SpooledTombstone erasure : erasures) {
-                            erase(store, erasure);
-                        }
-                    });
-            if (selected == PostBackupDeletionPolicy.ALL) {
-                for (SpooledTombstone prefix : prefixes) {
-                    expire(store, prefix, watermarks[prefix.erasure().partitionId()]);
-                }
-                applyTrims(store);
-            }
+            applyTrims(store);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.cluster.clone;
 
 import io.sierra.storage.clone.ReceivedBucket;
+import io.sierra.storage.clone.Seed;
 import io.sierra.storage.clone.SnapshotFileInfo;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -39,6 +40,7 @@ final class BucketDownload implements AutoCloseable {
     BucketDownload(
             CloneReply.Listing listing,
             ReceivedBucket bucket,
+            Seed seed,
             PendingRequests calls,
             DownloadProgressTracker meter,
             Executor executor)
@@ -50,17 +52,23 @@ final class BucketDownload implements AutoCloseable {
         this.verifier = new FileVerifier(bucket, executor);
         this.donor = listing.source().node();
 
-        List<Integer> positions = bucket.missingOf(listing.files());
+        List<SnapshotFileInfo> files = listing.files();
+        Set<SnapshotFileInfo> needed =
+                new HashSet<>(seed.retainMatching(bucket.bucketId(), files, listing.checksums()));
+        List<Integer> positions =
+                bucket.missingOf(files).stream()
+                        .filter(position -> needed.contains(files.get(position)))
+                        .toList();
         this.missing = new ArrayDeque<>(positions);
         this.pin = calls.ask(donor, new CloneRequest.Pin(listing.imageId(), positions));
-
-        Set<SnapshotFileInfo> kept = new HashSet<>(listing.files());
-        positions.forEach(position -> kept.remove(listing.files().get(position)));
+        Set<SnapshotFileInfo> kept = new HashSet<>(needed);
+        positions.forEach(position -> kept.remove(files.get(position)));
         bucket.retainOnly(kept);
+        long seedBytes = seed.lengthBytesOf(bucket.bucketId());
         meter.onListing(
                 bucket.bucketId(),
-                SnapshotFileInfo.totalBytes(listing.files()),
-                SnapshotFileInfo.totalBytes(kept));
+                seedBytes + SnapshotFileInfo.totalBytes(needed),
+                seedBytes + SnapshotFileInfo.totalBytes(kept));
     }
 
     /** Returns true once the attempt has ended, with or without a {@link #failure}. */

@@ -9,6 +9,7 @@ import io.sierra.storage.clone.BucketFileSnapshot;
 import io.sierra.storage.clone.BucketSnapshotLister;
 import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.clone.CloneSource;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.clone.SnapshotFileInfo;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingStatus;
@@ -167,7 +168,8 @@ final class CloneDonorSession implements AutoCloseable {
                 listed.id(),
                 listed.files(),
                 store.features(),
-                CloneInstaller.clockStateOf(context.device()));
+                CloneInstaller.clockStateOf(context.device()),
+                RestoredSegmentChecksums.of(context.device(), bucketId, listed.files()));
     }
 
     private BucketFileSnapshot newImage(int bucketId) throws IOException {

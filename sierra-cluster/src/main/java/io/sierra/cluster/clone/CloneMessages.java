@@ -5,6 +5,8 @@ import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.storage.clone.CloneSource;
 import io.sierra.storage.clone.SnapshotFileInfo;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
@@ -87,6 +89,9 @@ public final class CloneMessages {
                 out.list(listing.files(), file -> writeFile(out, file));
                 out.list(listing.features(), out::text);
                 out.text(listing.clockState());
+                out.list(
+                        listing.checksums().entrySet(),
+                        checksum -> out.number(checksum.getKey()).text(checksum.getValue()));
             }
             case CloneReply.Chunk chunk ->
                     out.code(CHUNK)
@@ -111,13 +116,23 @@ public final class CloneMessages {
                             in.int64(),
                             in.list(() -> readFile(in)),
                             Set.copyOf(in.list(in::text)),
-                            in.text());
+                            in.text(),
+                            readChecksums(in));
             case CHUNK -> new CloneReply.Chunk(in.int64(), in.rest());
             case DONE -> new CloneReply.Done();
             case REJECTION ->
                     new CloneReply.Rejection(CloneReply.Cause.valueOf(in.text()), in.text());
             default -> throw MessageReader.unknown("clone reply", code);
         };
+    }
+
+    /** A donor with protocol 13 or older sends none. */
+    private static Map<Integer, String> readChecksums(MessageReader in) {
+        Map<Integer, String> checksums = new HashMap<>();
+        for (int left = in.hasMore() ? in.count() : 0; left > 0; left--) {
+            checksums.put(in.smallNumber(), in.text());
+        }
+        return checksums;
     }
 
     private static void writeSource(MessageWriter out, CloneSource source) {

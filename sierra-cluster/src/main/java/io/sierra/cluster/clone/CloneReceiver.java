@@ -52,6 +52,7 @@ final class CloneReceiver implements AutoCloseable {
     private @Nullable CloneSource previous;
 
     private long previousBytes;
+    private final long seedBytes;
     private @Nullable StoreDownload download;
     private boolean isAssigned;
     private long searchStartMillis;
@@ -75,6 +76,7 @@ final class CloneReceiver implements AutoCloseable {
         for (int id = 0; previous != null && id < previous.bucketCount(); id++) {
             previousBytes += context.directory().bucket(previous, id).lengthBytes();
         }
+        this.seedBytes = context.directory().seed().lengthBytes();
         this.reviewMillis = context.now();
         this.searchStartMillis = reviewMillis;
         this.leaderlessMillis = reviewMillis;
@@ -165,11 +167,12 @@ final class CloneReceiver implements AutoCloseable {
         if (offer != null) {
             beginDownload(offer, executor);
         } else if (preferred != null) {
-            if (search.isExcluded(preferred.node()) || hasTimedOut(waitedMillis, previousBytes)) {
+            if (search.isExcluded(preferred.node())
+                    || hasTimedOut(waitedMillis, previousBytes + seedBytes)) {
                 previous = null;
                 searchStartMillis = context.now();
             }
-        } else if (search.isExhausted() || hasTimedOut(waitedMillis, /* presentBytes= */ 0)) {
+        } else if (search.isExhausted() || hasTimedOut(waitedMillis, seedBytes)) {
             fallBack(Level.INFO, search.describe());
         }
     }

@@ -1,9 +1,11 @@
 package io.sierra.cluster.clone;
 
 import io.sierra.storage.clone.CloneSource;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.clone.SnapshotFileInfo;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -15,13 +17,16 @@ sealed interface CloneReply {
 
     /**
      * An image of a bucket, with the store's features and clock state as of just after the listing.
+     *
+     * @param checksums the {@link RestoredSegmentChecksums} of the listed segments
      */
     record Listing(
             CloneSource source,
             long imageId,
             List<SnapshotFileInfo> files,
             Set<String> features,
-            String clockState)
+            String clockState,
+            Map<Integer, String> checksums)
             implements CloneReply {}
 
     /**

@@ -28,7 +28,9 @@ final class DownloadProgressTracker {
         this.totalBytes = offer.bucketBytes().stream().mapToLong(Long::longValue).toArray();
         this.presentBytes = new long[totalBytes.length];
         for (int id = 0; id < presentBytes.length; id++) {
-            presentBytes[id] = context.directory().bucket(offer.source(), id).lengthBytes();
+            presentBytes[id] =
+                    context.directory().bucket(offer.source(), id).lengthBytes()
+                            + context.directory().seed().lengthBytesOf(id);
         }
         this.lastProgressMillis = context.now();
     }

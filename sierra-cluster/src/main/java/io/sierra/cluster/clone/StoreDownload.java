@@ -116,7 +116,9 @@ final class StoreDownload implements AutoCloseable {
         }
         obstacle = NO_REPLY;
         clockState = listed.clockState();
-        image = new BucketDownload(listed, bucket(), calls, meter, executor);
+        image =
+                new BucketDownload(
+                        listed, bucket(), context.directory().seed(), calls, meter, executor);
     }
 
     private void endImage(BucketDownload ended) throws IOException, CloneDonorException {

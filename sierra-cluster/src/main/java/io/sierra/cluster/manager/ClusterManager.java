@@ -111,6 +111,7 @@ public final class ClusterManager {
     private final MembershipReporter reporter;
     private final ClusterAdmin admin;
     private final ResizeCoordinator resizes;
+    private final RestoreCoordinator restore;
     private final PeerProcessRegistry processes;
     private final NodeRuntime runtime;
     private final long startedAtNanos;
@@ -203,6 +204,9 @@ public final class ClusterManager {
         this.reporter = newReporter(membership, topology, handshakes, admission);
         this.admin = newAdmin(membership, topology, protocols);
         this.resizes = new ResizeCoordinator(options, device, membership, targets, handshakes);
+        this.restore =
+                new RestoreCoordinator(
+                        store.restoreState(), membership, table, known, targets, handshakes);
 
         // The initial state
         applyStoredState(identity);
@@ -256,6 +260,7 @@ public final class ClusterManager {
                 layout,
                 isEmpty,
                 device,
+                store.restoreState(),
                 membership,
                 topology,
                 replicas,
@@ -701,6 +706,7 @@ public final class ClusterManager {
         if (other != null) {
             onOtherLayout.accept(other);
         }
+        restore.update();
         resizes.adoptLatestRequest();
         if (topology.update()) {
             targets.invalidate();

@@ -11,6 +11,7 @@ import io.sierra.cluster.membership.TopologyAgreement;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.RestoreStateFile;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -54,6 +55,7 @@ final class HandshakeExchange {
             Handshake.Layout layout,
             boolean isEmpty,
             Device device,
+            RestoreStateFile restoreState,
             Membership membership,
             TopologyAgreement topology,
             ReplicaManager replicas,
@@ -64,7 +66,7 @@ final class HandshakeExchange {
         this.options = options;
         this.layout = layout;
         this.isEmpty = isEmpty;
-        this.marks = new RestoreMarkerPropagator(device);
+        this.marks = new RestoreMarkerPropagator(device, restoreState);
         this.device = device;
         this.membership = membership;
         this.topology = topology;

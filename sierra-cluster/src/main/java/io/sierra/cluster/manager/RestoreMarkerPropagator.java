@@ -2,10 +2,14 @@ package io.sierra.cluster.manager;
 
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.clone.Seed;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.RestoreState;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import java.io.IOException;
+import java.util.Base64;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the marker files of a restore from backup to all members of the restored cluster, so that
  * they outlive the restored node. A marker records that the restore was a test (a drill), or that
- * it undid erasures. The markers travel among the known features of a {@link Handshake}. Confined
- * to the {@link ClusterThread}.
+ * it undid erasures. The markers and the {@link RestoreState} travel among the known features of a
+ * {@link Handshake}. Confined to the {@link ClusterThread}.
  *
  * <p>A cluster stems from at most one restore, so its {@link Drill} only advances, and the latest
  * state of any member wins.
@@ -33,6 +37,9 @@ final class RestoreMarkerPropagator {
     private static final String PROMOTED = "restore-drill-promoted";
     private static final String AS_IT_WAS = "restore-as-it-was";
 
+    /** Followed by the {@link RestoreState} in Base64. */
+    private static final String STATE_PREFIX = "restore-state:";
+
     private enum Drill {
         NONE,
         RUNNING,
@@ -40,12 +47,16 @@ final class RestoreMarkerPropagator {
     }
 
     private final Device device;
+    private final RestoreStateFile restoreState;
+    private final boolean hasSeed;
     private final boolean hasOlderMark;
     private Drill drill;
     private boolean isAsItWas;
 
-    RestoreMarkerPropagator(Device device) throws IOException {
+    RestoreMarkerPropagator(Device device, RestoreStateFile restoreState) throws IOException {
         this.device = device;
+        this.restoreState = restoreState;
+        this.hasSeed = new Seed(device).exists();
         this.isAsItWas = SkippedErasuresMarkerFile.isIn(device);
         boolean isRunning = RestoreDrillArchiveGuard.isMarkedForCluster(device);
         this.hasOlderMark = !isRunning && RestoreDrillArchiveGuard.isMarked(device);
@@ -69,6 +80,13 @@ final class RestoreMarkerPropagator {
         if (isAsItWas) {
             names.add(AS_IT_WAS);
         }
+        if (hasSeed) {
+            names.add(Handshake.HAS_SEED);
+        }
+        RestoreState state = restoreState.state();
+        if (!state.equals(RestoreState.INITIAL)) {
+            names.add(STATE_PREFIX + Base64.getEncoder().encodeToString(state.encode()));
+        }
         return names;
     }
 
@@ -81,6 +99,14 @@ final class RestoreMarkerPropagator {
 
     /** Durably adopts the marks among the names that the other members announce. */
     void adopt(Set<String> announced) throws IOException {
+        for (String name : announced) {
+            if (name.startsWith(STATE_PREFIX)) {
+                RestoreState other =
+                        RestoreState.decode(
+                                Base64.getDecoder().decode(name.substring(STATE_PREFIX.length())));
+                restoreState.update(state -> state.merge(other));
+            }
+        }
         if (!isAsItWas && announced.contains(AS_IT_WAS)) {
             SkippedErasuresMarkerFile.create(device);
             isAsItWas = true;
@@ -102,6 +128,7 @@ final class RestoreMarkerPropagator {
      * state.
      */
     void clear() throws IOException {
+        restoreState.update(_ -> RestoreState.INITIAL);
         if (drill == Drill.NONE && !isAsItWas) {
             return;
         }

@@ -77,6 +77,9 @@ public record Handshake(
      */
     public record Knowledge(Set<String> known, Set<String> needed) {}
 
+    /** Among the known features of a node with a seed, which expects a restored cluster. */
+    public static final String HAS_SEED = "restore-seed";
+
     /**
      * The disk space of a node.
      *

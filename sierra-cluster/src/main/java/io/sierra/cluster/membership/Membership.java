@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +40,7 @@ public final class Membership {
     private Wanted wanted;
     private Topology topology = Topology.NONE;
     private LostDisks lostDisks = LostDisks.NONE;
+    private boolean isRestored;
 
     /**
      * The {@link FormatFeatures} to announce; an empty node outside any cluster has none enabled.
@@ -116,6 +118,11 @@ public final class Membership {
         identity = changed;
     }
 
+    /** A restored cluster adds replicas as soon as a majority of its nodes are up (rule M9). */
+    public void onRestored(boolean restored) {
+        isRestored = restored;
+    }
+
     public LostDisks lostDisks() {
         return lostDisks;
     }
@@ -179,12 +186,16 @@ public final class Membership {
         if (common == null || (latest.isAgreed() && latest.matches(common))) {
             return latest;
         }
-        for (int node = 1; node < common.nodeCount(); node++) {
-            if (!common.equals(wantedBy(node))) {
-                return latest;
-            }
-        }
-        return new ClusterSize(latest.number() + 1, common.nodeCount(), common.replicationFactor());
+        int count = common.nodeCount();
+        int needed = isRestored && !latest.isAgreed() ? majorityOf(count) : count;
+        return IntStream.range(0, count).filter(node -> common.equals(wantedBy(node))).count()
+                        < needed
+                ? latest
+                : new ClusterSize(latest.number() + 1, count, common.replicationFactor());
+    }
+
+    private static int majorityOf(int count) {
+        return count / 2 + 1;
     }
 
     /** Returns this node's target node count and replication factor. */
@@ -431,7 +442,10 @@ public final class Membership {
         return nodeIndex == 0 && missing().isEmpty() ? Step.BEGIN_EMPTY : Step.NONE;
     }
 
-    /** Returns the nodes that block founding: down, or with data. Empty once the cluster exists. */
+    /**
+     * Returns the nodes that block founding: down, or with data or a seed. Empty once the cluster
+     * exists.
+     */
     public List<Integer> missing() {
         if (identity.clusterId() != null) {
             return List.of();
@@ -447,6 +461,7 @@ public final class Membership {
         return peer != null
                 && peer.isUp
                 && peer.hello.isEmpty()
+                && !peer.hello.knowledge().known().contains(Handshake.HAS_SEED)
                 && peer.hello.clusterId() == null
                 && peer.isCompatible
                 && peer.hello.wanted().equals(wanted);
@@ -494,7 +509,22 @@ public final class Membership {
         add(current, target, nodes.size());
         add(lowOnSpace, target, nodes.size()); // better a nearly full disk than a missing replica
         add(absent, target, nodes.size());
-        return target.size() == nodes.size() ? target : List.of();
+        if (target.size() == nodes.size()) {
+            return target;
+        }
+        int majority = majorityOf(nodes.size());
+        return isRestored && voters.size() < majority ? filledUp(target, majority) : List.of();
+    }
+
+    /** Lets any live members stand in for assigned nodes that have never started. */
+    private List<Member> filledUp(List<Member> target, int count) {
+        List<Member> live =
+                peers.keySet().stream()
+                        .filter(node -> isUp(node) && isMember(node))
+                        .map(node -> Objects.requireNonNull(memberOf(node, List.of())))
+                        .toList();
+        add(live, target, count);
+        return target.size() >= count ? target : List.of();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.sierra.cluster.node;
 
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.StoreSeal;
 import io.sierra.cluster.clone.CloneContext;
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.clone.LiveCloneClusterView;
@@ -123,6 +124,7 @@ final class ClusterComponents {
         this.onBatch = onBatch;
 
         // Clones, replication and appends
+        shared.table().takeMinimumVotersFrom(this::minimumVoters);
         this.cloning = newCloneService(device, shared, cloneOptions);
         this.visibility = newVisibilityWaiter();
         this.replicas = newReplicas(shared, node.writerThreads(), deadlineOptions.clock());
@@ -246,7 +248,7 @@ final class ClusterComponents {
                 options.nodeIndex(),
                 known::leaderOf,
                 replicas::offer,
-                this::hasFeatureFor,
+                this::admits,
                 transport::send,
                 visibility,
                 options.patience(),
@@ -374,6 +376,7 @@ final class ClusterComponents {
                 partitioning,
                 store.reader(),
                 device,
+                store.restoreState()::state,
                 deadlineOptions,
                 monitors::peerClocks,
                 store.readCacheBudget());
@@ -399,7 +402,24 @@ final class ClusterComponents {
         manager.onLostData(incarnation);
     }
 
-    /** See {@link AppendFeatureGate}. */
+    /** Returns how many voters a partition needs before it accepts appends (rule M9). */
+    private int minimumVoters() {
+        return store.restoreState().state().awaitsReplicas()
+                ? options.copiesOn(options.nodeCount()) / 2 + 1
+                : 1;
+    }
+
+    /** Returns true if the leader of a restored partition would reject an append. */
+    boolean awaitsReplicas(int partitionId) {
+        int minimum = minimumVoters();
+        return minimum > 1 && known.viewOf(partitionId).voters().size() < minimum;
+    }
+
+    /** See {@link AppendFeatureGate}. A node that forwards an append may not know the seal yet. */
+    private boolean admits(AppendRequest request, int partitionId) {
+        return !StoreSeal.rejects(store, request) && hasFeatureFor(request, partitionId);
+    }
+
     private boolean hasFeatureFor(AppendRequest request, int partitionId) {
         String feature =
                 FormatFeatures.neededBy(partitionId, request.partitionKey(), request.events());

@@ -81,8 +81,12 @@ final class ClusterWritePath implements WritePath {
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
+        int partitionId = partitioning.partitionOf(request.partitionKey());
         if (components.manager.nodes().fence() != null) {
-            return new Failure.NoLeader(partitioning.partitionOf(request.partitionKey()));
+            return new Failure.NoLeader(partitionId);
+        }
+        if (components.awaitsReplicas(partitionId)) {
+            return new Failure.AwaitingReplicas(partitionId);
         }
         Failure failure = components.router.offer(request);
         if (failure instanceof Failure.MailboxFull(int bucketId)) {

@@ -84,6 +84,7 @@ public final class StandaloneWritePath implements WritePath {
                         partitioning,
                         store.reader(),
                         device,
+                        store.restoreState()::state,
                         deadlineOptions,
                         DeadlineClock.Peers.NONE,
                         store.readCacheBudget());

@@ -270,7 +270,12 @@ final class LocalReplica implements ReplicaActions {
 
     /** Returns true if this replica leads, and its store can validate appends. */
     boolean mayStage() {
-        return protocol.isServing() && protocol.watermark() >= reopenedAt;
+        return protocol.isServing() && protocol.watermark() >= reopenedAt && hasEnoughVoters();
+    }
+
+    /** Returns false while a restored partition would commit with too few copies (rule M9). */
+    private boolean hasEnoughVoters() {
+        return log.configuration().voters().size() >= table.minimumVoters();
     }
 
     /** Returns true if nothing is pending but timers, as is usual for an idle partition. */
@@ -402,7 +407,7 @@ final class LocalReplica implements ReplicaActions {
     /** Validates and stages an append, or holds it back until that is possible. */
     void append(AppendRequest request, long nowMillis) {
         boolean isServing = protocol.isServing();
-        if (!isServing && !protocol.isChangingHands()) {
+        if ((!isServing && !protocol.isChangingHands()) || !hasEnoughVoters()) {
             answers.complete(request, noLeaderResult());
         } else if (!mayStage() || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
             held.addLast(request);

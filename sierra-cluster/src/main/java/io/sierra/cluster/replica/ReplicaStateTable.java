@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntConsumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,8 @@ public final class ReplicaStateTable {
     private final AtomicLong version = new AtomicLong();
     @Published private volatile IntConsumer onLeaderChanged = _ -> {};
 
+    @Published private volatile IntSupplier minimumVoters = () -> 1;
+
     public ReplicaStateTable(int partitionCount) {
         leaders = new AtomicIntegerArray(partitionCount);
         views = new AtomicReferenceArray<>(partitionCount);
@@ -36,6 +39,16 @@ public final class ReplicaStateTable {
     /** Sets the listener that receives a partition id whenever its leader changes or is lost. */
     public void onLeaderChanged(IntConsumer listener) {
         onLeaderChanged = listener;
+    }
+
+    /** Sets the source of {@link #minimumVoters}. Call before the replicas start. */
+    public void takeMinimumVotersFrom(IntSupplier source) {
+        minimumVoters = source;
+    }
+
+    /** Returns how many voters a partition needs before its leader appends events. */
+    public int minimumVoters() {
+        return minimumVoters.getAsInt();
     }
 
     /** Index of the node that leads a partition, or {@link #NOBODY}. */

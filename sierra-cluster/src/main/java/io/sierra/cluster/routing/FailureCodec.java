@@ -2,6 +2,7 @@ package io.sierra.cluster.routing;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.Failure.AllocationFailed;
+import io.sierra.protocol.reply.Failure.AwaitingReplicas;
 import io.sierra.protocol.reply.Failure.DiskFull;
 import io.sierra.protocol.reply.Failure.EventIdConflict;
 import io.sierra.protocol.reply.Failure.IndexingFailed;
@@ -19,6 +20,7 @@ import io.sierra.protocol.reply.Failure.PartitionKeyConflict;
 import io.sierra.protocol.reply.Failure.PartitionLoading;
 import io.sierra.protocol.reply.Failure.PartitionUnreachable;
 import io.sierra.protocol.reply.Failure.ReadFailed;
+import io.sierra.protocol.reply.Failure.Sealed;
 import io.sierra.protocol.reply.Failure.ShuttingDown;
 import io.sierra.protocol.reply.Failure.TooManySubscriptions;
 import io.sierra.protocol.reply.Failure.TransactionTooLarge;
@@ -74,6 +76,8 @@ final class FailureCodec {
                     out.code(23).number(bucket).number(segments);
             case NoMajority() -> out.code(24);
             case UnconfirmedUsers() -> out.code(25);
+            case AwaitingReplicas(var partition) -> out.code(26).number(partition);
+            case Sealed() -> out.code(27);
         }
     }
 
@@ -110,6 +114,8 @@ final class FailureCodec {
             case 23 -> new ListIncomplete(in.smallNumber(), in.smallNumber());
             case 24 -> new NoMajority();
             case 25 -> new UnconfirmedUsers();
+            case 26 -> new AwaitingReplicas(in.smallNumber());
+            case 27 -> new Sealed();
             default -> throw MessageReader.unknown("failure", code);
         };
     }

@@ -44,6 +44,8 @@ enum RetryDecision {
                     Failure.PartitionUnreachable _,
                     Failure.NoMajority _,
                     Failure.UnconfirmedUsers _,
+                    Failure.AwaitingReplicas _,
+                    Failure.Sealed _,
                     Failure.ListIncomplete _,
                     Failure.ReadFailed _,
                     Failure.NoSuchSubscription _,

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -15,8 +17,12 @@ final class RestoreMarkerPropagatorTest {
     private final MemoryDevice second = new MemoryDevice();
     private final MemoryDevice third = new MemoryDevice();
 
+    private static RestoreMarkerPropagator marksOf(Device device) throws IOException {
+        return new RestoreMarkerPropagator(device, new RestoreStateFile(device));
+    }
+
     private static void announce(MemoryDevice sender, MemoryDevice receiver) throws IOException {
-        new RestoreMarkerPropagator(receiver).adopt(new RestoreMarkerPropagator(sender).names());
+        marksOf(receiver).adopt(marksOf(sender).names());
     }
 
     @Test
@@ -54,7 +60,7 @@ final class RestoreMarkerPropagatorTest {
 
         announce(restored, second);
 
-        assertThat(new RestoreMarkerPropagator(restored).names()).contains("restore-drill");
+        assertThat(marksOf(restored).names()).contains("restore-drill");
         assertThat(second.list("")).isEmpty();
     }
 
@@ -62,9 +68,8 @@ final class RestoreMarkerPropagatorTest {
     void clearedNode_neitherStartsNorPromotesADrill() throws IOException {
         RestoreDrillArchiveGuard.mark(restored);
 
-        new RestoreMarkerPropagator(restored).clear();
+        marksOf(restored).clear();
 
-        assertThat(new RestoreMarkerPropagator(restored).names())
-                .isEqualTo(new RestoreMarkerPropagator(second).names());
+        assertThat(marksOf(restored).names()).isEqualTo(marksOf(second).names());
     }
 }

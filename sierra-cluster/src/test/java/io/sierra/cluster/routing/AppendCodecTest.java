@@ -57,6 +57,8 @@ final class AppendCodecTest {
                 new Failure.PartitionUnreachable(6),
                 new Failure.NoMajority(),
                 new Failure.UnconfirmedUsers(),
+                new Failure.AwaitingReplicas(7),
+                new Failure.Sealed(),
                 new Failure.NoLeader(9),
                 new Failure.OutcomeUnknown(10),
                 new Failure.ReadFailed("gone"),

@@ -28,7 +28,7 @@ public enum ErrorCode {
     UNKNOWN,
     /** The partition is not available yet; the command had no effect and can be retried. */
     TRYAGAIN,
-    /** No replica of the partition is reachable. */
+    /** No replica of the partition is reachable, or the store is sealed. */
     CLUSTERDOWN,
     /** The server is shutting down. */
     ACTORSTOPPED,

@@ -102,6 +102,14 @@ public sealed interface Failure {
     /** This node may have missed a change of the user accounts; the command had no effect. */
     record UnconfirmedUsers() implements Failure {}
 
+    /** The restored partition has too few replicas to accept appends; the command had no effect. */
+    record AwaitingReplicas(int partitionId) implements Failure {}
+
+    /**
+     * A restored store has replaced this store, which rejects appends; the command had no effect.
+     */
+    record Sealed() implements Failure {}
+
     /** No remote replica of the partition responds; the command had no effect. */
     record PartitionUnreachable(int partitionId) implements Failure {}
 

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.Failure.AllocationFailed;
+import io.sierra.protocol.reply.Failure.AwaitingReplicas;
 import io.sierra.protocol.reply.Failure.DiskFull;
 import io.sierra.protocol.reply.Failure.EventIdConflict;
 import io.sierra.protocol.reply.Failure.IndexingFailed;
@@ -24,6 +25,7 @@ import io.sierra.protocol.reply.Failure.PartitionKeyConflict;
 import io.sierra.protocol.reply.Failure.PartitionLoading;
 import io.sierra.protocol.reply.Failure.PartitionUnreachable;
 import io.sierra.protocol.reply.Failure.ReadFailed;
+import io.sierra.protocol.reply.Failure.Sealed;
 import io.sierra.protocol.reply.Failure.ShuttingDown;
 import io.sierra.protocol.reply.Failure.TooManySubscriptions;
 import io.sierra.protocol.reply.Failure.TransactionTooLarge;
@@ -170,6 +172,22 @@ public final class ErrorReplies {
                             "this node cannot confirm its user accounts with a majority of the"
                                 + " cluster; nothing was done, try another node, or restart this"
                                 + " node with cluster.reads = local to use its last known users");
+            case AwaitingReplicas(var partition) ->
+                    text(
+                            ErrorCode.TRYAGAIN,
+                            ("partition "
+                                            + partition
+                                            + " was restored, and waits for its replicas;")
+                                    + " nothing was done. Start the other nodes, and follow their"
+                                    + " progress with `sierradb cluster status`, or accept a single"
+                                    + " copy with ERESTORE ONECOPY");
+            case Sealed() ->
+                    text(
+                            ErrorCode.CLUSTERDOWN,
+                            "this store is sealed, because a restored store has taken over its"
+                                    + " backup; nothing was done. Connect to the new store. If the"
+                                    + " takeover was a mistake, run ERESTORE UNSEAL here, and then"
+                                    + " `sierradb backup --take-over` with this store's address");
             case PartitionUnreachable(var partition) ->
                     text(
                             ErrorCode.TRYAGAIN,

@@ -81,6 +81,7 @@ final class MetricsEndpoint {
         TrafficMetrics.addTo(families, status, node);
         StoreMetrics.addTo(families, node, events);
         DeadlineMetrics.addTo(families, node);
+        RestoreMetrics.addTo(families, node.restoreState());
         PartitionGroupMetrics.addTo(families, groups, node);
         FeedConsumerMetrics.addTo(
                 families, status.metrics().pollers(), node, groups.clock().nanoTime());

@@ -29,6 +29,10 @@ record ReadinessStatus(String reason) {
         if (fence != null) {
             return new ReadinessStatus(fence.reason());
         }
+        if (node.restoreState().isSealed()) {
+            return new ReadinessStatus(
+                    "the store is sealed, because a restored store has taken over its backup");
+        }
         int partitions = node.partitioning().partitionCount();
         long readable =
                 IntStream.range(0, partitions).filter(id -> node.failureOf(id) == null).count();

@@ -21,7 +21,9 @@ import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.clone.Seed;
 import io.sierra.storage.deadline.DeadlineOptions;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.tools.CommandFailedException;
@@ -240,6 +242,11 @@ final class NodeLauncher implements ServerLauncher {
             if (cluster != null) {
                 options = options.withCluster(clusterOptions(settings, cluster));
                 requireClusterPortsFree(cluster);
+                if (cluster.nodeIndex() != 0) {
+                    try (Device directory = DataDirectory.open(options.directory())) {
+                        new Seed(directory).adoptStandby();
+                    }
+                }
             }
             return LocalNode.open(
                     options,

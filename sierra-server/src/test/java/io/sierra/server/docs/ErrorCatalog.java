@@ -314,6 +314,16 @@ final class ErrorCatalog {
                                 + " work](../operate/permissions.md#users-on-a-node-that-is-cut-off)."
                                 + " A login with a wrong password also gets this error."),
                     new Example(
+                            new Failure.AwaitingReplicas(7),
+                            "A restored cluster [accepts"
+                                + " appends](../operate/disaster-recovery.md#if-only-one-node-is-available)"
+                                + " once a majority of each partition's replicas have the events."),
+                    new Example(
+                            new Failure.Sealed(),
+                            "The store has [learned of its"
+                                + " replacement](../operate/disaster-recovery.md#stop-the-old-region)."
+                                + " Reads, exports, erasures and changes to users still work."),
+                    new Example(
                             new Failure.PartitionUnreachable(7),
                             "This node has no replica of the partition and cannot reach a node that"
                                     + " has one, or this node is fenced after a restore. Check the"

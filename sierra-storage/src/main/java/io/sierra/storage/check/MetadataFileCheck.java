@@ -7,6 +7,7 @@ import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.ClockStateFile;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -36,6 +37,7 @@ public final class MetadataFileCheck {
     public void checkStore() {
         int bucketCount = files.meta().bucketCount();
         check("", () -> PendingRewind.readAll(device));
+        check(RestoreStateFile.PATH, () -> new RestoreStateFile(device));
         check("clock.txt", () -> ClockStateFile.verify(device, bucketCount));
         for (int bucketId = 0; bucketId < bucketCount; bucketId++) {
             checkBucket(bucketId);

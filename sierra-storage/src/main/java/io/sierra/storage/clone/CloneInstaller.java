@@ -6,6 +6,7 @@ import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.io.IOException;
  * <pre>
  * step                                    after a crash
  * delete the empty buckets                startup creates them again, and the clone resumes
+ * move the seed's segments into the clone likewise, and they return to the seed
  * write clone-id, meta.json, clock.txt    likewise
  * rename clone/buckets, which commits     the store has entries, so startup deletes clone/
  * </pre>
@@ -57,6 +59,7 @@ public record CloneInstaller(CloneSource source, String clockState) {
         device.delete(CLOCK); // its contents depend on the bucket count
         device.syncDirectory("");
 
+        boolean hasCompressed = new Seed(device).moveIntoClone(source.bucketCount());
         HistoryIdFile.CLONE.create(device);
         new StoreMetadata(
                         own.formatVersion(),
@@ -64,7 +67,8 @@ public record CloneInstaller(CloneSource source, String clockState) {
                         own.partitionCount(),
                         source.bucketCount(),
                         own.segmentSizeBytes(),
-                        own.listedFeatures())
+                        (hasCompressed ? own.withAlso(FormatFeatures.COMPRESSED) : own)
+                                .listedFeatures())
                 .write(device);
         if (!clockState.isEmpty()) {
             AtomicFile.write(device, CLOCK, clockState.getBytes(UTF_8));

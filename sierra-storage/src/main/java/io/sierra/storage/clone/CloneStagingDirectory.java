@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * clone/source      the {@link CloneSource}
  * clone/buckets/    the received files, laid out as in a store
  * clone/versions/   an empty marker for each verified and durable file
+ * clone/seed/       the {@link Seed}, if the node was a standby
  * </pre>
  */
 public record CloneStagingDirectory(Device device) {
@@ -47,10 +48,15 @@ public record CloneStagingDirectory(Device device) {
 
     /** Records the donor, after deleting the files of any other donor. */
     public void setSource(CloneSource source) throws IOException {
+        seed().reclaim();
         if (!source.equals(source())) {
             deleteFiles();
             AtomicFile.write(contents(), SOURCE, source.encode().getBytes(UTF_8));
         }
+    }
+
+    public Seed seed() {
+        return new Seed(device);
     }
 
     public ReceivedBucket bucket(CloneSource source, int bucketId) {
@@ -75,16 +81,22 @@ public record CloneStagingDirectory(Device device) {
         device.syncDirectory(""); // the process may have been killed right after an installation
         if (exists()) {
             device.syncDirectory(PATH);
+            seed().delete();
             deleteFiles();
             BucketDirectorySwap.deleteTree(device, PATH);
             device.syncDirectory("");
         }
     }
 
+    /** Keeps the directory {@code buckets} itself; see {@link Seed}. */
     private void deleteFiles() throws IOException {
-        for (String name : List.of(SOURCE, VERSIONS, BUCKETS)) {
+        for (String name : List.of(SOURCE, VERSIONS)) {
             BucketDirectorySwap.deleteTree(contents(), name);
             device.syncDirectory(PATH);
+        }
+        for (String name : contents().list(BUCKETS)) {
+            BucketDirectorySwap.deleteTree(contents(), BUCKETS + "/" + name);
+            contents().syncDirectory(BUCKETS);
         }
     }
 

@@ -52,6 +52,16 @@ public record SnapshotFileInfo(String name, long version, long lengthBytes, bool
         return SegmentId.numberInText(name);
     }
 
+    /** Returns the number of the segment in whose directory this file is, or -1. */
+    int directoryNumber() {
+        return name.startsWith("segments/") ? SegmentId.numberOf(name.split("/", -1)[1]) : -1;
+    }
+
+    /** Returns true for the files of merged indexes and of the catalog. */
+    boolean spansSegments() {
+        return name.startsWith("runs/") || name.startsWith("catalogue/");
+    }
+
     /** Returns true for a file of an index table, which startup rebuilds if the file is missing. */
     public boolean isIndex() {
         return name.endsWith(".eidx") || name.endsWith(".pidx") || name.endsWith(".sidx");

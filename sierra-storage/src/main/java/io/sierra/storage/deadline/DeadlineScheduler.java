@@ -6,12 +6,14 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.TimeSlice;
 import io.sierra.storage.deadline.DeadlineClock.Reading;
 import io.sierra.storage.log.UncommittedEntry;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,7 @@ public final class DeadlineScheduler {
     private int bucketCount = 1;
     private @Nullable DeadlineClock clock;
     private boolean isEnabled;
+    private Supplier<RestoreState> restoreState = () -> RestoreState.INITIAL;
     private long lastRoundNanos;
     private long delayMillis;
     private long lastAppendNanos;
@@ -84,12 +87,14 @@ public final class DeadlineScheduler {
             int buckets,
             DeadlineClock source,
             boolean fires,
+            Supplier<RestoreState> restore,
             LongConsumer growth) {
         onGrowth = growth;
         partitions = owned;
         bucketCount = buckets;
         clock = source;
         isEnabled = fires;
+        restoreState = restore;
         lastRoundNanos = System.nanoTime();
         lastAppendNanos = lastRoundNanos;
     }
@@ -128,13 +133,14 @@ public final class DeadlineScheduler {
         }
     }
 
+    /** Returns false if the settings or a seal keep all deadlines from firing. */
     public boolean isEnabled() {
-        return isEnabled;
+        return isEnabled && !restoreState.get().isSealed();
     }
 
     /** Returns false if no committed deadline of the partition can fire. */
     public boolean mayFire(int partitionId) {
-        if (!isEnabled) {
+        if (!isEnabled()) {
             return false;
         }
         DeadlineTable table = partition(partitionId).table;
@@ -173,6 +179,9 @@ public final class DeadlineScheduler {
 
     /** Returns true if a deadline is due. Requires a start. */
     public boolean isDue(int partitionId, PendingDeadline deadline, Reading now) {
+        if (restoreState.get().holdsDeadlineSetAt(deadline.setMillis())) {
+            return false;
+        }
         long due = Objects.requireNonNull(clock).safeDueMillis(deadline);
         DeadlineTable table = partition(partitionId).table;
         long key = DeadlineTableLoader.keyOf(deadline.streamId(), partitionId);
@@ -230,6 +239,7 @@ public final class DeadlineScheduler {
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
+            partition.onHold(restoreState.get().holdsDeadlines());
             partition.maintain(nowNanos, log);
             DeadlineTable table = partition.table;
             if (table == null) {
@@ -246,7 +256,7 @@ public final class DeadlineScheduler {
             }
             if (earliest > now.safeMillis()) {
                 awaitNext(partition, Math.min(earliest, table.horizon), now);
-            } else if (term == 0 || !isEnabled || nowNanos - partition.resumeNanos < 0) {
+            } else if (term == 0 || !isEnabled() || nowNanos - partition.resumeNanos < 0) {
                 wakeWithin(WAITING_MILLIS);
             } else {
                 partition.batchTerm = term;

@@ -2,11 +2,13 @@ package io.sierra.storage.deadline;
 
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.resources.ReadCacheBudget;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 
 /**
  * Runs deadlines (scheduled events) on one node: starts each bucket's {@link DeadlineScheduler},
@@ -25,6 +27,7 @@ public final class DeadlineService implements AutoCloseable {
             Partitioning partitioning,
             EventReader reader,
             Device device,
+            Supplier<RestoreState> restoreState,
             DeadlineOptions options,
             DeadlineClock.Peers peers,
             ReadCacheBudget readCache) {
@@ -35,6 +38,7 @@ public final class DeadlineService implements AutoCloseable {
                         reader,
                         clock,
                         device,
+                        restoreState,
                         partitioning,
                         options.memoryBytes(),
                         background::isShutdown);
@@ -46,7 +50,13 @@ public final class DeadlineService implements AutoCloseable {
                             .toList();
             schedulers
                     .get(bucketId)
-                    .start(partitions, buckets, clock, options.isEnabled(), readCache::displace);
+                    .start(
+                            partitions,
+                            buckets,
+                            clock,
+                            options.isEnabled(),
+                            restoreState,
+                            readCache::displace);
         }
     }
 

@@ -11,6 +11,7 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * Derives the {@link DeadlineTable} of a partition from the log. A saved table in {@code
  * deadlines/<partition>.bin} shortens the work; without one, the stream catalogue supplies the
  * records. The file is not synced, and is ignored unless its checksum and its last transaction
- * match. Thread-safe.
+ * match. While a restored store holds its deadlines, the table omits them, and is saved under
+ * another name. Thread-safe.
  */
 final class DeadlineTableLoader {
     private static final Logger LOG = LoggerFactory.getLogger(DeadlineTableLoader.class);
@@ -50,6 +53,7 @@ final class DeadlineTableLoader {
     final EventReader reader;
     private final DeadlineClock clock;
     private final Device device;
+    private final Supplier<RestoreState> restoreState;
     private final Partitioning partitioning;
     private final int maxSize;
     private final BooleanSupplier isClosed;
@@ -58,12 +62,14 @@ final class DeadlineTableLoader {
             EventReader reader,
             DeadlineClock clock,
             Device device,
+            Supplier<RestoreState> restoreState,
             Partitioning partitioning,
             long memoryBytes,
             BooleanSupplier isClosed) {
         this.reader = reader;
         this.clock = clock;
         this.device = device;
+        this.restoreState = restoreState;
         this.partitioning = partitioning;
         long entries = memoryBytes / DeadlineTable.BYTES_PER_ENTRY / partitioning.partitionCount();
         this.maxSize = Math.clamp(entries, 32, 1 << 26);
@@ -102,6 +108,10 @@ final class DeadlineTableLoader {
         return load(partitionId, /* mayUseFile= */ false);
     }
 
+    private boolean isHeld(PendingDeadline deadline) {
+        return restoreState.get().holdsDeadlineSetAt(deadline.setMillis());
+    }
+
     private void requireOpen() {
         if (isClosed.getAsBoolean()) {
             throw new CancellationException();
@@ -123,7 +133,7 @@ final class DeadlineTableLoader {
                     requireOpen();
                     try {
                         PendingDeadline found = PendingDeadline.find(reader, records, table.end);
-                        if (found != null) {
+                        if (found != null && !isHeld(found)) {
                             long key = keyOf(found.streamId(), partitionId);
                             table.put(key, clock.safeDueMillis(found), found.sequence());
                         }
@@ -167,7 +177,7 @@ final class DeadlineTableLoader {
             if (Deadline.isRecordStream(stream)) {
                 long key = keyOf(Deadline.streamOf(stream), partitionId);
                 PendingDeadline set = PendingDeadline.of(event);
-                if (set == null) {
+                if (set == null || isHeld(set)) {
                     table.remove(key, sequence);
                 } else {
                     table.put(key, clock.safeDueMillis(set), sequence);
@@ -196,7 +206,7 @@ final class DeadlineTableLoader {
 
     /** Returns the saved table, or null if it is missing, invalid or too old to be of use. */
     private @Nullable DeadlineTable read(int partitionId) {
-        String path = pathOf(partitionId);
+        String path = pathOf(partitionId, restoreState.get().holdsDeadlines());
         try {
             if (!device.exists(path)) {
                 return null;
@@ -228,8 +238,8 @@ final class DeadlineTableLoader {
     }
 
     /** Saves an encoded table. A failure only makes the next startup slower. */
-    void save(int partitionId, long end, ByteBuffer table) {
-        String path = pathOf(partitionId);
+    void save(int partitionId, long end, ByteBuffer table, boolean omitsHeld) {
+        String path = pathOf(partitionId, omitsHeld);
         try {
             ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
             header.putInt(FORMAT_VERSION).putInt(checksumOf(table));
@@ -270,7 +280,7 @@ final class DeadlineTableLoader {
         return SegmentId.bucketDirectory(partitioning.bucketOf(partitionId)) + "/deadlines";
     }
 
-    private String pathOf(int partitionId) {
-        return directoryOf(partitionId) + "/" + partitionId + ".bin";
+    private String pathOf(int partitionId, boolean omitsHeld) {
+        return directoryOf(partitionId) + "/" + partitionId + (omitsHeld ? ".held.bin" : ".bin");
     }
 }

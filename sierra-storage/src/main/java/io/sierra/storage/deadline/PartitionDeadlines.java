@@ -48,6 +48,7 @@ final class PartitionDeadlines {
     private @Nullable Future<DeadlineTable> loading;
     private @Nullable Future<?> saving;
     private boolean mayUseFile = true;
+    private boolean mayOmitHeld;
     private boolean hasLoggedFailure;
     private long nextAttemptNanos = resumeNanos;
     private long savedEnd;
@@ -86,6 +87,16 @@ final class PartitionDeadlines {
             logFailure(e);
         }
         return true;
+    }
+
+    /** Rebuilds the table once the restored deadlines are released. Call before each round. */
+    void onHold(boolean holdsDeadlines) {
+        if (mayOmitHeld != holdsDeadlines) {
+            mayOmitHeld = holdsDeadlines;
+            table = null;
+            loading = null;
+            savedEnd = 0;
+        }
     }
 
     void forget() {
@@ -156,8 +167,9 @@ final class PartitionDeadlines {
     private Runnable saver(DeadlineTable known) {
         long end = known.end;
         ByteBuffer encoded = known.encode();
+        boolean omitsHeld = mayOmitHeld;
         savedEnd = end;
-        return () -> loader.save(id, end, encoded);
+        return () -> loader.save(id, end, encoded, omitsHeld);
     }
 
     /** Saves the table on the calling thread. */

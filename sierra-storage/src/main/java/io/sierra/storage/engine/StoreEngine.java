@@ -33,6 +33,7 @@ import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.meta.BucketsCreatedMarker;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.EventReader;
@@ -78,6 +79,7 @@ public final class StoreEngine implements AutoCloseable {
     private final StoreReader reader;
     private final CompressionScheduler compression;
     private final DiskSpaceGate bulkWrites;
+    private final RestoreStateFile restoreState;
     private final StoreHealer healer = new StoreHealer(buckets);
 
     private final Object closing = new Object();
@@ -116,6 +118,7 @@ public final class StoreEngine implements AutoCloseable {
         this.partitioning = options.partitioning();
         StoreMetadata meta = StoreMetadata.openOrCreate(device, options);
         this.format = new FeatureSet(meta.features(), meta.keyRule());
+        this.restoreState = new RestoreStateFile(device);
         this.repairCopies = new RepairCopyCleaner(device, clock);
         repairCopies.onFeatures(meta.features());
         boolean isCompressed = meta.features().contains(FormatFeatures.COMPRESSED);
@@ -479,6 +482,10 @@ public final class StoreEngine implements AutoCloseable {
     /** Returns the gate that keeps copies and compactions from filling the disk. */
     public DiskSpaceGate bulkWrites() {
         return bulkWrites;
+    }
+
+    public RestoreStateFile restoreState() {
+        return restoreState;
     }
 
     private long segmentCount() {

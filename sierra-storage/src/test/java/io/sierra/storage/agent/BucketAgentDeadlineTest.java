@@ -15,6 +15,7 @@ import io.sierra.storage.deadline.DeadlineClock;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreState;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -56,6 +57,7 @@ final class BucketAgentDeadlineTest {
                         store.partitioning(),
                         store.engine().reader(),
                         device,
+                        () -> RestoreState.INITIAL,
                         DeadlineOptions.DEFAULT.withClock(clock),
                         DeadlineClock.Peers.NONE,
                         store.engine().readCacheBudget());

@@ -4,6 +4,7 @@ import io.sierra.cluster.SingleNodeRecovery;
 import io.sierra.cluster.SingleNodeRecovery.Partition;
 import io.sierra.server.config.HostEnvironment;
 import io.sierra.server.config.SettingsException;
+import io.sierra.tools.ConfirmationPrompt;
 import io.sierra.tools.store.AbstractDataDirectoryCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -34,6 +35,8 @@ import picocli.CommandLine.Option;
             "  sierradb cluster recover --dir /var/lib/sierradb --yes"
         })
 public final class RecoverCommand extends AbstractDataDirectoryCommand {
+    static final String LOST_DISKS = "the disks of the other nodes are permanently lost";
+
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
 
@@ -46,7 +49,7 @@ public final class RecoverCommand extends AbstractDataDirectoryCommand {
         Path directory = dataDirectory();
         try (SingleNodeRecovery recovery = SingleNodeRecovery.open(directory)) {
             report(recovery);
-            if (!yes && !RecoveryConfirmationPrompt.ask(out())) {
+            if (!yes && !ConfirmationPrompt.ask(LOST_DISKS, out())) {
                 out().println("nothing was changed");
                 out().flush();
                 return 1;

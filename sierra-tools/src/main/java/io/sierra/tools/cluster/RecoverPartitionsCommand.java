@@ -1,6 +1,7 @@
 package io.sierra.tools.cluster;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.tools.ConfirmationPrompt;
 import io.sierra.tools.remote.AbstractRemoteCommand;
 import io.sierra.tools.remote.ServerQuery;
 import java.io.IOException;
@@ -70,7 +71,7 @@ final class RecoverPartitionsCommand extends AbstractRemoteCommand {
             out().flush();
         }
         boolean isWanted = !dryRun && count(plan, "recover") > 0;
-        if (!isWanted || !(yes || RecoveryConfirmationPrompt.ask(out()))) {
+        if (!isWanted || !(yes || ConfirmationPrompt.ask(RecoverCommand.LOST_DISKS, out()))) {
             out().println("nothing was changed");
             out().flush();
             return isWanted || count(plan, "blocked") > 0 ? 1 : 0;

@@ -13,6 +13,7 @@ import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
@@ -65,6 +66,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     private final boolean isDrill;
     private final Optional<Instant> drillTime;
     private final boolean isAsItWas;
+    private final Optional<RestoreOrigin.Chain> origin;
     private BackupReadThrottle pacer;
     private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
@@ -112,6 +114,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
                             ? Optional.of(Instant.ofEpochMilli(reply.number("drill_time")))
                             : Optional.empty();
             isAsItWas = reply.entries().containsKey("as_it_was");
+            origin = originIn(reply);
             pacer = pacerFor(Duration.ZERO, cut);
         } catch (RespValue.RefusedException e) {
             link.close();
@@ -256,6 +259,37 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
         return reply.entries().containsKey("history")
                 ? uuid(reply, "history")
                 : cut.store().storeId();
+    }
+
+    private static Optional<RestoreOrigin.Chain> originIn(RespValue.Dictionary reply)
+            throws IOException {
+        return reply.entries().get("origin") instanceof RespValue.Dictionary chain
+                ? Optional.of(
+                        new RestoreOrigin.Chain(
+                                uuid(chain, "history"),
+                                chain.text("base"),
+                                chain.number("last_delta")))
+                : Optional.empty();
+    }
+
+    @Override
+    public Optional<RestoreOrigin.Chain> origin() {
+        return origin;
+    }
+
+    /**
+     * Tells the store that a takeover has replaced it, so that it stops accepting appends.
+     *
+     * @return false if an operator has unsealed the store since that takeover, or if the node runs
+     *     a release without seals
+     */
+    public boolean seal(Instant takeover) throws IOException {
+        List<Object> command = List.of("ECUT", "SEAL", history.toString(), takeover.toEpochMilli());
+        RespValue reply = link.send(List.of(command)).getFirst();
+        if (reply instanceof RespValue.Failed error && ReconnectingClient.isTemporary(error)) {
+            throw new IOException("cannot seal the replaced store: " + error.message());
+        }
+        return reply instanceof RespValue.Bool(boolean isSealed) && isSealed;
     }
 
     /** Returns an id that differs between a store and each of its restored copies. */

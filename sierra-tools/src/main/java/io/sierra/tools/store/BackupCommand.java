@@ -200,7 +200,12 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
     private int backUpFiles(BackupTargetLocation location) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
-            new BackupOverwriteGuard(location, BackupKind.DIR, /* takesOver= */ false, err())
+            new BackupOverwriteGuard(
+                            location,
+                            BackupKind.DIR,
+                            /* takesOver= */ false,
+                            /* isConfirmed= */ false,
+                            err())
                     .admit(store);
 
             if (location.isContinuous()) {
@@ -256,7 +261,8 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
             }
             BackupKind kind = continuous.startsLog() ? BackupKind.CONTINUOUS : BackupKind.ADDRESS;
             BackupOverwriteGuard guard =
-                    new BackupOverwriteGuard(location, kind, continuous.takesOver, err());
+                    new BackupOverwriteGuard(
+                            location, kind, continuous.takesOver, continuous.isConfirmed, err());
             guard.admit(source);
             if (isContinuous || continuous.startsLog()) {
                 return backUpContinuously(server, source, location, guard);

@@ -4,6 +4,7 @@ import io.sierra.backup.BackupTarget;
 import io.sierra.backup.BackupTargetLocation;
 import io.sierra.backup.DivergedStoreException;
 import io.sierra.backup.RecoveryPoints;
+import io.sierra.backup.ReplacedStores;
 import io.sierra.backup.UndoneErasureTracker;
 import io.sierra.backup.UnreadablePartitionException;
 import io.sierra.backup.continuous.BackupTargetLineageCheck;
@@ -31,11 +32,17 @@ final class BackupOverwriteGuard {
     private final BackupTargetLocation location;
     private final PrintWriter err;
     private final BackupKind kind;
+    private final TakeoverConfirmation confirmation;
     private boolean isTakeoverPending;
     private boolean isAsItWas;
 
     BackupOverwriteGuard(
-            BackupTargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
+            BackupTargetLocation location,
+            BackupKind kind,
+            boolean takesOver,
+            boolean isConfirmed,
+            PrintWriter err) {
+        this.confirmation = new TakeoverConfirmation(location, isConfirmed, err);
         this.kind = kind;
         this.location = location;
         this.isTakeoverPending = takesOver;
@@ -76,6 +83,18 @@ final class BackupOverwriteGuard {
     /** Only the first recovery point can take the target over. */
     void onRecoveryPoint() {
         isTakeoverPending = false;
+    }
+
+    /**
+     * Seals a store that the target has rejected, if a takeover has replaced the store.
+     *
+     * @return true if the store is now sealed
+     */
+    boolean sealIfReplaced(RemoteBackupSource source) throws IOException {
+        try (BackupTarget target = location.view()) {
+            Optional<Instant> takeover = new ReplacedStores(target).takeoverOf(source.history());
+            return takeover.isPresent() && source.seal(takeover.get());
+        }
     }
 
     /** Returns the error for the last admitted server, with the remedies that suit its restore. */
@@ -135,7 +154,9 @@ final class BackupOverwriteGuard {
             BackupTargetLineageCheck check =
                     new BackupTargetLineageCheck(
                             target, location.log(), source, source.cut().ends());
-            switch (check.run(source.cut().store().storeId(), source.history())) {
+            BackupTargetLineageCheck.Verdict verdict =
+                    check.run(source.cut().store().storeId(), source.history());
+            switch (verdict) {
                 case SAFE -> {}
                 case UNRELATED -> warnOfUnrelatedStore(target);
                 case UNRELATED_AND_EMPTY ->
@@ -146,6 +167,7 @@ final class BackupOverwriteGuard {
                                         + " backups: start the server on the restored directory"
                                         + " (check its setting 'dir'), or use a new target");
             }
+            confirmation.require(target, source, verdict == BackupTargetLineageCheck.Verdict.SAFE);
         }
     }
 

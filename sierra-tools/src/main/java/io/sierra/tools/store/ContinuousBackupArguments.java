@@ -41,10 +41,13 @@ final class ContinuousBackupArguments {
     @Option(
             names = "--take-over",
             description =
-                    "Continue a continuous backup with a restored store, and stop the backups of"
-                            + " the previous store. Earlier recovery points are kept. After restore"
-                            + " --as-it-was, use a new target instead.")
+                    "Continue a continuous backup with a restored store, and seal the previous"
+                        + " store, which then rejects appends. Earlier recovery points are kept."
+                        + " After restore --as-it-was, use a new target instead.")
     boolean takesOver;
+
+    @Option(names = "--yes", description = "Confirm --take-over without a question.")
+    boolean isConfirmed;
 
     /** For tests and benchmarks. */
     @Option(names = "--fold-bytes", hidden = true, converter = ByteSizeConverter.class)
@@ -53,6 +56,9 @@ final class ContinuousBackupArguments {
     void validate(boolean hasAddress, Function<String, ParameterException> wrongUsage) {
         if (!hasAddress && (startsLog() || keepDays != null)) {
             throw wrongUsage.apply("--follow, --keep-days and --take-over require --address");
+        }
+        if (isConfirmed && !takesOver) {
+            throw wrongUsage.apply("--yes requires --take-over");
         }
         if (keepDays != null && !keepDays.matches(FOREVER + "|0*[1-9]\\d{0,8}")) {
             throw wrongUsage.apply("--keep-days must be at least 1, or " + FOREVER);
@@ -78,6 +84,7 @@ final class ContinuousBackupArguments {
                         .map(days -> Duration.ofDays(Integer.parseInt(days))),
                 foldBytes == null ? OptionalLong.empty() : OptionalLong.of(foldBytes),
                 takesOver,
-                skipsChecksums);
+                // The continuous backup that follows a takeover verifies the files.
+                skipsChecksums || (takesOver && !follows));
     }
 }

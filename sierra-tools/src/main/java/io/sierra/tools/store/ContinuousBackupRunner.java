@@ -143,10 +143,18 @@ final class ContinuousBackupRunner implements AutoCloseable {
             guard.onRecoveryPoint();
             RecoveryPoints.clockProblem(point.time()).ifPresent(listener::incomplete);
             return point;
-        } catch (IOException e) {
-            if (!(e instanceof DivergedStoreException)) {
-                var _ = maintain(maintenance); // a full target accepts deltas only after pruning
+        } catch (DivergedStoreException e) {
+            if (guard.sealIfReplaced(source)) {
+                err.printf(
+                                "sierradb: a restored store has replaced this store, which is now"
+                                        + " sealed and rejects appends. If that takeover was a"
+                                        + " mistake, run ERESTORE UNSEAL, and take the target"
+                                        + " back%n")
+                        .flush();
             }
+            throw e;
+        } catch (IOException e) {
+            var _ = maintain(maintenance); // a full target accepts deltas only after pruning
             throw e;
         } finally {
             var _ = listener.end();

@@ -17,13 +17,16 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * After a restore, counts the store's pending deadlines (events scheduled to be appended later),
- * and warns that the server will append the overdue ones.
+ * and says when the server will append the overdue ones.
  */
 final class PendingDeadlineReport {
-    private static final String ADVICE =
+    private static final String FIRING =
+            "Overdue deadlines fire as soon as a server starts on this directory.";
+
+    private static final String HELD =
             """
-              Overdue deadlines fire as soon as a server starts on this directory.
-              For a trial copy, set deadlines.enabled = false (SIERRA_DEADLINES_ENABLED=false).\
+            The restored deadlines are held, because later events may have canceled them.
+            Repeat the lost appends, and then release the deadlines with ERESTORE DEADLINES.\
             """;
 
     /** How long the count may delay a restore. */
@@ -44,7 +47,8 @@ final class PendingDeadlineReport {
     private PendingDeadlineReport() {}
 
     /** Prints nothing if no deadline is pending. A failure to count does not fail the restore. */
-    static void print(Path directory, StoreMetadata meta, PrintWriter out) {
+    static void print(Path directory, StoreMetadata meta, boolean areHeld, PrintWriter out) {
+        String advice = areHeld ? HELD : FIRING;
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(meta.partitionCount(), meta.bucketCount())
@@ -55,22 +59,22 @@ final class PendingDeadlineReport {
                 StoreEngine.open(FileDevice.open(directory), options, InstantSource.system())) {
             report.count(store.reader(), store.reader().watermarks(meta.partitioning()));
         } catch (IOException e) {
-            out.printf("Pending deadlines were not counted: %s%n%s%n", e.getMessage(), ADVICE);
+            out.printf("Pending deadlines were not counted: %s%n%s%n", e.getMessage(), advice);
             return;
         }
         if (report.pending > 0) {
             String bound = report.isPartial ? "at least " : "";
             out.printf(
                     "Pending deadlines: %s%,d; overdue: %s%,d.%n%s%n",
-                    bound, report.pending, bound, report.overdue, ADVICE);
+                    bound, report.pending, bound, report.overdue, advice);
         }
     }
 
     /** For a promotion, which must not wait for the catalog. */
-    static void printWithoutCount(PrintWriter out) {
+    static void printWithoutCount(boolean areHeld, PrintWriter out) {
         out.printf(
                 "The store may have pending deadlines, which a promotion does not count.%n%s%n",
-                ADVICE);
+                areHeld ? HELD : FIRING);
     }
 
     private void count(EventReader reader, long[] watermarks) throws IOException {

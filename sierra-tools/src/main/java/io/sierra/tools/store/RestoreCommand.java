@@ -104,9 +104,10 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
     @Option(
             names = "--as-it-was",
             description =
-                    "Also restore events that were erased or expired after the backup. By default,"
-                        + " the command applies the erasures and deletions from later backups in"
-                        + " TARGET, except for trims that rely on newer events or snapshots.")
+                    "Also restore events that were erased or expired after the backup, and the"
+                        + " users that were changed after it. By default, the command applies the"
+                        + " erasures and deletions from later backups in TARGET, except for trims"
+                        + " that rely on newer events or snapshots.")
     private boolean skipLaterDeletions;
 
     @Option(
@@ -327,10 +328,12 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             out.flush();
         }
         if (result.hasDeadlineRecords() && result.isPromotion()) {
-            PendingDeadlineReport.printWithoutCount(out);
+            PendingDeadlineReport.printWithoutCount(result.holdsDeadlines(), out);
         } else if (result.hasDeadlineRecords()) {
-            PendingDeadlineReport.print(directory, result.manifest().store(), out);
+            PendingDeadlineReport.print(
+                    directory, result.manifest().store(), result.holdsDeadlines(), out);
         }
+        RevokedUserReport.print(result.users(), out);
         if (!isDrill && skipLaterDeletions) {
             out.println(NEW_TARGET_ADVICE);
         } else if (!isDrill) {

@@ -44,7 +44,7 @@ final class BackupSnapshotCommand extends EventLoopCommand {
     private static final int MAX_FRACTIONS = 1_000;
 
     /** Runs off the event loop and returns the continuation that writes the reply. */
-    private interface BlockingRead {
+    interface BlockingRead {
         Runnable run() throws IOException;
     }
 
@@ -57,11 +57,13 @@ final class BackupSnapshotCommand extends EventLoopCommand {
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
         boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
         boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
+        boolean seals = request.count() == 4 && request.is(1, "SEAL");
         boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
         if (request.count() > 1
                 && !isDone
                 && !retires
                 && !expects
+                && !seals
                 && !skipsUnavailable
                 && !listsExpired
                 && !describesLoss
@@ -69,7 +71,7 @@ final class BackupSnapshotCommand extends EventLoopCommand {
             throw new RefusedException(
                     "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
                             + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>,"
-                            + " or ECUT RETIRE|EXPECT <kind>");
+                            + " or ECUT RETIRE|EXPECT <kind>, or ECUT SEAL <history> <time>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
@@ -89,6 +91,8 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                             listsExpired
                                     ? findExpired(client, partitionId, first, end)
                                     : findFractions(client, partitionId, first, end));
+        } else if (seals) {
+            SealSubcommand.begin(request, client);
         } else if (isDone) {
             BackupMonitoringSubcommands.done(request, client);
         } else if (retires) {
@@ -116,7 +120,7 @@ final class BackupSnapshotCommand extends EventLoopCommand {
                 });
     }
 
-    private static void beginRead(CommandDispatcher client, BlockingRead read) {
+    static void beginRead(CommandDispatcher client, BlockingRead read) {
         client.async()
                 .beginBlocking(() -> {
                     try {

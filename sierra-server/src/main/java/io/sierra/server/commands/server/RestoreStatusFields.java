@@ -5,6 +5,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
+import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,12 +14,20 @@ import java.util.Optional;
 
 /**
  * Reply fields that tell a backup tool, when it queries the server with {@code ECUT AVAILABLE}, how
- * the store was restored from a backup: as a test copy ({@code --drill}), or without applying the
- * erasures that followed the recovery point ({@code --as-it-was}).
+ * the store was restored: from which continuous backup, as a test copy ({@code --drill}), or
+ * without applying the erasures that followed the recovery point ({@code --as-it-was}).
  */
-record RestoreStatusFields(boolean isDrill, Optional<Instant> drillTime, boolean isAsItWas) {
+record RestoreStatusFields(
+        boolean isDrill,
+        Optional<Instant> drillTime,
+        boolean isAsItWas,
+        Optional<RestoreOrigin.Chain> chain) {
     static final RestoreStatusFields NONE =
-            new RestoreStatusFields(/* isDrill= */ false, Optional.empty(), /* isAsItWas= */ false);
+            new RestoreStatusFields(
+                    /* isDrill= */ false,
+                    Optional.empty(),
+                    /* isAsItWas= */ false,
+                    Optional.empty());
 
     /** Reads the marks of a node. Blocks. */
     static RestoreStatusFields of(Node node, Path directory) throws IOException {
@@ -27,11 +36,15 @@ record RestoreStatusFields(boolean isDrill, Optional<Instant> drillTime, boolean
                 RestoreDrillArchiveGuard.isMarked(directory)
                         || (cluster != null && cluster.hasDrillPeer()),
                 RestoreDrillBackupDetector.restoreTimeOf(directory),
-                SkippedErasuresMarkerFile.isIn(directory));
+                SkippedErasuresMarkerFile.isIn(directory),
+                Optional.ofNullable(node.restoreState().origin()).map(RestoreOrigin::chain));
     }
 
     int count() {
-        return (isDrill ? 1 : 0) + (drillTime.isPresent() ? 1 : 0) + (isAsItWas ? 1 : 0);
+        return (isDrill ? 1 : 0)
+                + (drillTime.isPresent() ? 1 : 0)
+                + (isAsItWas ? 1 : 0)
+                + (chain.isPresent() ? 1 : 0);
     }
 
     void write(RespWriter out) {
@@ -46,6 +59,16 @@ record RestoreStatusFields(boolean isDrill, Optional<Instant> drillTime, boolean
         if (isAsItWas) {
             out.bulk("as_it_was");
             out.bool(true);
+        }
+        if (chain.isPresent()) {
+            out.bulk("origin");
+            out.mapHeader(3);
+            out.bulk("history");
+            out.bulk(chain.get().history().toString());
+            out.bulk("base");
+            out.bulk(chain.get().baseId());
+            out.bulk("last_delta");
+            out.integer(chain.get().lastDelta());
         }
     }
 }

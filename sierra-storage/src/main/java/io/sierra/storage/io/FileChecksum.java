@@ -1,21 +1,18 @@
-package io.sierra.backup.restore;
+package io.sierra.storage.io;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.StorageUnavailableException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /** The length and the CRC-32C of a file as stored, which means packed or compressed. */
-record FileChecksum(
+public record FileChecksum(
         @JsonProperty("length_bytes") long lengthBytes, @JsonProperty("crc32c") long crc) {
     private static final int CHUNK_BYTES = 256 << 10;
 
     /** Reads a file, which may be opened for direct I/O, and closes it. */
-    static FileChecksum of(DeviceFile opened) throws IOException {
+    public static FileChecksum of(DeviceFile opened) throws IOException {
         try (opened;
                 Arena arena = Arena.ofConfined()) {
             DeviceFile file = opened.stored();
@@ -34,7 +31,7 @@ record FileChecksum(
      * Returns true if a file is readable and has this checksum. Reads from the disk instead of the
      * page cache, if possible.
      */
-    boolean matches(Device device, String path) throws StorageUnavailableException {
+    public boolean matches(Device device, String path) throws StorageUnavailableException {
         try {
             return equals(of(device.openUncachedForReading(path)));
         } catch (StorageUnavailableException e) {

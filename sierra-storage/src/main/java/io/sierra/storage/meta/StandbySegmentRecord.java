@@ -1,16 +1,20 @@
-package io.sierra.backup.restore;
+package io.sierra.storage.meta;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileChecksum;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The <i>preparation record</i> with which a standby (a restore prepared in advance) notes that a
@@ -21,7 +25,7 @@ import java.util.Optional;
  *     depend on
  * @param files the data file and the index files as stored, by name
  */
-record StandbySegmentRecord(
+public record StandbySegmentRecord(
         @JsonProperty("sha256") String sha256,
         @JsonProperty("next_sha256") String nextSha256,
         @JsonProperty("index_version") int indexVersion,
@@ -41,8 +45,16 @@ record StandbySegmentRecord(
                     .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                     .build();
 
+    /** Returns the path of a segment's record. */
+    public static String pathOf(SegmentId segment) {
+        return "%s/%010d.json"
+                .formatted(
+                        BackupDirectoryLayout.preparedDirectory(segment.bucketId()),
+                        segment.segmentNumber());
+    }
+
     /** Returns empty if the file is unreadable, corrupt or in the format of another release. */
-    static Optional<StandbySegmentRecord> read(Device device, String path) {
+    public static Optional<StandbySegmentRecord> read(Device device, String path) {
         try {
             return Optional.ofNullable(
                             JSON.readValue(
@@ -53,11 +65,30 @@ record StandbySegmentRecord(
         }
     }
 
-    void write(Device device, String path) throws IOException {
+    public void write(Device device, String path) throws IOException {
         ChecksummedFile.write(device, path, JSON.writeValueAsBytes(this));
     }
 
-    FileChecksum dataFile() {
+    /** Returns true if a directory has files of the recorded names and lengths, and no others. */
+    public boolean describes(Device device, String directory) throws IOException {
+        if (!files.keySet().equals(Set.copyOf(device.list(directory)))) {
+            return false;
+        }
+        for (Map.Entry<String, FileChecksum> file : files.entrySet()) {
+            String path = directory + "/" + file.getKey();
+            Optional<String> link = device.linkTarget(path);
+            long length =
+                    link.isPresent()
+                            ? BucketArchiver.lengthBytesIn(link.get())
+                            : device.storedLengthOf(path);
+            if (length != file.getValue().lengthBytes()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    public FileChecksum dataFile() {
         return Objects.requireNonNull(files.get(DATA_FILE));
     }
 
@@ -65,7 +96,7 @@ record StandbySegmentRecord(
      * Returns true once in each period. Each segment's periods start at a time of its own, which
      * spreads the scrub over all runs.
      */
-    boolean isScrubDue(long nowMillis) {
+    public boolean isScrubDue(long nowMillis) {
         return periodOf(nowMillis) != periodOf(verifiedAtMillis);
     }
 
@@ -74,7 +105,7 @@ record StandbySegmentRecord(
         return Math.floorDiv(millis - offset, SCRUB_PERIOD_MILLIS);
     }
 
-    StandbySegmentRecord verifiedAt(long millis) {
+    public StandbySegmentRecord verifiedAt(long millis) {
         return new StandbySegmentRecord(
                 sha256,
                 nextSha256,

@@ -1,0 +1,29 @@
+package io.sierra.cluster;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.SystemStreams;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.erase.Tombstone;
+
+/** Decides which appends a store still accepts after a restored store has replaced it. */
+public final class StoreSeal {
+    private StoreSeal() {}
+
+    /** A sealed store accepts only erasures and changes to users, which protect its data. */
+    public static boolean rejects(StoreEngine store, AppendRequest request) {
+        if (!store.restoreState().state().isSealed()) {
+            return false;
+        }
+        int partitionId = store.partitioning().partitionOf(request.partitionKey());
+        for (NewEvent event : request.events()) {
+            boolean isErasure =
+                    Tombstone.isTombstone(partitionId, request.partitionKey(), event)
+                            && !Tombstone.isOrderToExpire(event);
+            if (!isErasure && !event.streamId().equals(SystemStreams.USERS)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,44 @@
+package io.sierra.tools.store;
+
+import io.sierra.backup.restore.RevokedUsers;
+import io.sierra.server.text.ControlCharacters;
+import java.io.PrintWriter;
+
+/** Lists the users that a restore has disabled or omitted, with the commands that revive them. */
+final class RevokedUserReport {
+    private RevokedUserReport() {}
+
+    static void print(RevokedUsers users, PrintWriter out) {
+        if (!users.disabled().isEmpty()) {
+            out.println(
+                    "These users were changed or deleted after the recovery point, and are"
+                            + " disabled. Review each user with ACL GETUSER, and then run:");
+        }
+        for (String name : users.disabled()) {
+            out.println("  " + ControlCharacters.escape(commandFor(name, users)));
+        }
+        if (!users.absent().isEmpty()) {
+            out.println(
+                    "These users were created after the recovery point, and are missing. To create"
+                            + " a user again, run:");
+        }
+        for (String name : users.absent()) {
+            out.printf("  ACL SETUSER %s on >NEW_PASSWORD RULES%n", ControlCharacters.escape(name));
+        }
+        if (users.resetsDefault()) {
+            out.println(
+                    "No administrator is left, so the user 'default' has all permissions and no"
+                            + " stored password. Start the server with a new access.password"
+                            + " (SIERRA_ACCESS_PASSWORD), and log in as 'default'.");
+        }
+    }
+
+    private static String commandFor(String name, RevokedUsers users) {
+        if (name.equals(RevokedUsers.DEFAULT)) {
+            return "ACL SETUSER default on";
+        }
+        return users.deleted().contains(name)
+                ? "ACL DELUSER " + name
+                : "ACL SETUSER %s on resetpass >NEW_PASSWORD".formatted(name);
+    }
+}
