@@ -143,7 +143,7 @@ record BackupDivergenceCheck(StoreFiles store, BackupTarget target, SegmentReuse
     }
 
     private static boolean isLoss(FrameWalk frames) {
-        return frames.damage() != null || frames.frame().kind() == FrameKind.LOST;
+        return frames.damage() != null || frames.frame().isLoss();
     }
 
     private static boolean isSame(FrameReader expected, FrameReader found) {

@@ -85,7 +85,7 @@ public record BackupManifest(
         }
     }
 
-    /** A partition's event count and last sequence in the backup; sequences have no gaps. */
+    /** A partition's end and last sequence in the backup; {@code events} includes jumps. */
     public record PartitionEnd(
             @JsonProperty("partition") int partitionId,
             @JsonProperty("events") long events,
@@ -224,6 +224,7 @@ public record BackupManifest(
         return id -> ends[id];
     }
 
+    /** Returns the sum of the partitions' ends; {@link BackupEventCounter} omits the jumps. */
     public long events() {
         return partitions.stream().mapToLong(PartitionEnd::events).sum();
     }

@@ -2,6 +2,7 @@ package io.sierra.backup;
 
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.SequenceJump;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,18 +17,28 @@ public final class BackupPositions implements BackupEventSink.Appender {
     private final Map<Integer, Long> erasureEnds = new HashMap<>();
     private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
 
+    /** The length of the jumps that {@link #events} omits. */
+    private long jumped;
+
     public BackupPositions(BackupManifest base) {
         base.partitions().forEach(end -> ends.put(end.partitionId(), end.events()));
     }
 
+    /** Also finds the jumps in the base, for {@link #events}. */
+    public BackupPositions(BackupManifest base, BackupTarget target) {
+        this(base);
+        jumped = base.events() - new BackupEventCounter(target).count(base);
+    }
+
     public BackupPositions(BackupPositions other) {
+        jumped = other.jumped;
         ends.putAll(other.ends);
         erasureEnds.putAll(other.erasureEnds);
         lastEvents.putAll(other.lastEvents);
     }
 
     public long events() {
-        return ends.values().stream().mapToLong(Long::longValue).sum();
+        return ends.values().stream().mapToLong(Long::longValue).sum() - jumped;
     }
 
     @Override
@@ -54,6 +65,9 @@ public final class BackupPositions implements BackupEventSink.Appender {
 
     @Override
     public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions) {
+        if (SequenceJump.isMarked(endOf(partitionId), endSequence, versions)) {
+            jumped += endSequence - endOf(partitionId);
+        }
         ends.put(partitionId, endSequence);
     }
 

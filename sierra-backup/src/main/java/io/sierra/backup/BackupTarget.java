@@ -16,12 +16,15 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.meta.CloneId;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
@@ -562,6 +565,21 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns the path of a segment copy, for messages. */
+    /** Reads the positions of the partitions at the start of a segment copy. */
+    List<Position> checkpointOf(SegmentCopy copy, SegmentId segment) throws IOException {
+        FileWindow window = new FileWindow(open(copy), _ -> {}, FileWindow.BLOCK_BYTES);
+        try (FrameWalk frames =
+                FrameWalk.upTo(
+                        new ValidFrameFinder(segment, describe(copy), window),
+                        copy.lengthBytes())) {
+            if (!frames.nextValid() || frames.frame().kind() != FrameKind.CHECKPOINT) {
+                throw new CorruptBackupTargetException(
+                        describe(copy) + " has a corrupt checkpoint");
+            }
+            return frames.frame().checkpoint();
+        }
+    }
+
     public String describe(SegmentCopy copy) {
         return device.describe(copy.file());
     }

@@ -20,7 +20,6 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.PackedSegmentFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.resources.BulkWritePolicy;
@@ -37,7 +36,7 @@ import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.SegmentVerifier;
-import io.sierra.storage.segment.ValidFrameFinder;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -373,7 +372,11 @@ final class BucketBackupWriter implements AutoCloseable {
         write();
         DeviceFile open = Objects.requireNonNull(file);
         SegmentHeader header = SegmentHeader.read(open, segment);
-        open.write(header.withLossAcceptedAt(createdAtNanos, lost.numbers()).encode(), 0);
+        SegmentHeader changed =
+                SequenceJump.isMarked(lost.firstSequence(), lost.endSequence(), lost.versions())
+                        ? header.withJumps(lost.numbers())
+                        : header.withLossAcceptedAt(createdAtNanos, lost.numbers());
+        open.write(changed.encode(), 0);
     }
 
     /** Reserves space for a frame in the batch, rolling to a new segment if necessary. */
@@ -503,25 +506,13 @@ final class BucketBackupWriter implements AutoCloseable {
         Optional<List<Position>> known =
                 target.preview().checkpointOf(segment(copy.segmentNumber()));
         long[] starts = new long[store.partitionCount()];
-        for (Position start : known.isPresent() ? known.get() : readCheckpoint(copy)) {
+        for (Position start :
+                known.isPresent()
+                        ? known.get()
+                        : target.checkpointOf(copy, segment(copy.segmentNumber()))) {
             starts[start.partitionId()] = start.nextSequence();
         }
         return starts;
-    }
-
-    private List<Position> readCheckpoint(SegmentCopy copy) throws IOException {
-        FileWindow window = new FileWindow(target.open(copy), _ -> {}, FileWindow.BLOCK_BYTES);
-        try (FrameWalk frames =
-                FrameWalk.upTo(
-                        new ValidFrameFinder(
-                                segment(copy.segmentNumber()), target.describe(copy), window),
-                        copy.lengthBytes())) {
-            if (!frames.nextValid() || frames.frame().kind() != FrameKind.CHECKPOINT) {
-                throw new CorruptBackupTargetException(
-                        target.describe(copy) + " has a corrupt checkpoint");
-            }
-            return frames.frame().checkpoint();
-        }
     }
 
     /** Updates each stream's highest expired version, the only one that GONE frames must record. */

@@ -16,6 +16,7 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.LostEventRange;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -114,7 +115,7 @@ public final class EventBackup {
             return null;
         }
 
-        /** Returns the accepted loss that includes a sequence, or null if the source knows none. */
+        /** Returns the accepted loss or the jump that includes a sequence, or null. */
         default @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
             return null;
         }
@@ -258,6 +259,8 @@ public final class EventBackup {
             for (PartitionEnd end : previous.partitions()) {
                 requireNotShorter(
                         end.partitionId(), first.ends().get(end.partitionId()), end.events());
+                requireOutsideJumps(
+                        end.partitionId(), first.ends().get(end.partitionId()), end.events());
             }
         }
         for (int id = 0; id < store.bucketCount(); id++) {
@@ -276,8 +279,31 @@ public final class EventBackup {
         List<Long> ends = Objects.requireNonNull(cutAgain()).ends();
         for (int id = 0; id < ends.size(); id++) {
             requireNotShorter(id, ends.get(id), backup.endOf(id));
+            requireOutsideJumps(id, ends.get(id), backup.endOf(id));
             var _ = copy(id, backup.endOf(id), backup, backup.lastEventOf(id));
         }
+    }
+
+    /** Throws if a restore has discarded the last events of a backup. */
+    private void requireOutsideJumps(int partitionId, long end, long previousEnd)
+            throws IOException {
+        if (end < SequenceJump.MIN_LENGTH || previousEnd >= end) {
+            return;
+        }
+        try {
+            LostEventRange range = source.lost(partitionId, previousEnd);
+            if (range != null && range.isJump() && range.firstSequence() < previousEnd) {
+                throw discardedEventsError(partitionId, range);
+            }
+        } catch (UnreadablePartitionException _) {
+            // The copy of the partition finds the jump when it can read the partition.
+        }
+    }
+
+    private IOException discardedEventsError(int partitionId, LostEventRange jump) {
+        return target.divergedError(
+                "partition %d was restored without the events from sequence %d on, which the last backup has"
+                        .formatted(partitionId, jump.firstSequence()));
     }
 
     /** Returns the store's settings with the features that the copied data requires. */
@@ -617,6 +643,11 @@ public final class EventBackup {
                 throws IOException {
             flush();
             sink.addLost(partitionId, endSequence, versions);
+        }
+
+        @Override
+        public IOException divergedError(LostEventRange jump) {
+            return discardedEventsError(partitionId, jump);
         }
 
         private void recordFeaturesOf(Event event) {

@@ -109,7 +109,7 @@ public final class LogEntryPresenceCheck {
         // An expired run keeps only the digest of its last entry.
         boolean isInsideRun =
                 frame.logIndex() <= entry.logIndex() && entry.logIndex() < frame.lastLogIndex();
-        if (entry.mayBeAbsent() && (isInsideRun || frame.kind() == FrameKind.LOST)) {
+        if (entry.mayBeAbsent() && (isInsideRun || frame.isLoss())) {
             wanted.remove(partitionId);
         } else {
             onDigest(partitionId, frame.lastLogIndex(), frame.digest());

@@ -25,8 +25,11 @@ final class SequenceGapFiller implements EventBackup.Receiver {
         /** Reports a gap up to {@code endSequence} (exclusive), with the last versions in it. */
         void onGone(long endSequence, List<LostEntries.Versions> lastVersions) throws IOException;
 
-        /** Reports an accepted loss up to {@code endSequence} (exclusive). */
+        /** Reports an accepted loss or a jump up to {@code endSequence} (exclusive). */
         void onLost(long endSequence, List<LostEntries.Versions> versions) throws IOException;
+
+        /** Returns the error for a backup that ends inside a jump. */
+        IOException divergedError(LostEventRange jump);
     }
 
     private interface ListenerCall {
@@ -159,7 +162,7 @@ final class SequenceGapFiller implements EventBackup.Receiver {
             throw missing(next);
         }
         if (loss.firstSequence() < next) {
-            throw new LostEventsInBackupException();
+            throw loss.isJump() ? listener.divergedError(loss) : new LostEventsInBackupException();
         }
         long end = Math.min(gapEnd, loss.endSequence());
         forward(() -> listener.onLost(end, loss.versions()));

@@ -1,6 +1,7 @@
 package io.sierra.backup.continuous;
 
 import io.sierra.backup.Backup;
+import io.sierra.backup.BackupEventCounter;
 import io.sierra.backup.BackupEventSink;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
@@ -204,7 +205,7 @@ final class BaseBackupMaintainer {
                 "base %s: %,d events in %,d segments; %,d bytes copied"
                         .formatted(
                                 base.id(),
-                                base.events(),
+                                new BackupEventCounter(target).count(base),
                                 base.segments().size(),
                                 result.copiedBytes()));
     }

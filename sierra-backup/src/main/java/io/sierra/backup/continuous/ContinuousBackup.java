@@ -187,7 +187,7 @@ public final class ContinuousBackup {
         try {
             if (current == null) {
                 BackupManifest base = target.newestBase();
-                BackupPositions heads = new BackupPositions(base);
+                BackupPositions heads = new BackupPositions(base, target);
                 current =
                         new Tail(
                                 base.store(),

@@ -177,9 +177,9 @@ final class BackupSegmentScan implements LogWalk.Listener {
             } else if (endsWithEntry) {
                 Loss sequences =
                         new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
-                if (isLost) {
+                if (frame.isLoss()) {
                     part.lost.add(sequences);
-                } else if (frame.kind() != FrameKind.GONE) {
+                } else if (!frame.kind().isHole()) {
                     part.add(sequences);
                 }
             }

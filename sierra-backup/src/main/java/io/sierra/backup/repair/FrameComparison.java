@@ -49,8 +49,7 @@ final class FrameComparison {
                                     : matchedEnd;
                 } else if (copyHasFrame && isSame(ours, theirs)) {
                     matchedEnd = ours.kind().hasEvents() ? file.fileOffset() : matchedEnd;
-                } else if (ours.kind() == FrameKind.FILLER
-                        || (ours.kind() == FrameKind.LOST && isOlder)) {
+                } else if (ours.kind() == FrameKind.FILLER || (ours.isLoss() && isOlder)) {
                     hasHole = true;
                 } else if (ours.kind() != FrameKind.CHECKPOINT) {
                     // A filler may stand for an obsolete entry, which was not part of the log.

@@ -6,7 +6,6 @@ import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.log.PartitionLogTracker;
 import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentCheckpoint.Position;
@@ -70,7 +69,7 @@ final class SegmentRebuilder {
         try (FrameWalk frames = store.walk(segment, _ -> {})) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
-                if (frame.kind() == FrameKind.LOST) {
+                if (frame.isLoss()) {
                     return List.of(); // a repair must not undo an accepted loss
                 }
                 PartitionLogTracker<UncommittedEntry> log =

@@ -1,5 +1,6 @@
 package io.sierra.backup.restore;
 
+import io.sierra.backup.BackupEventCounter;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
@@ -28,6 +29,7 @@ import io.sierra.storage.meta.SkippedErasuresMarkerFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -221,6 +223,9 @@ final class RestoreAttempt {
             ColdStorageMover cold,
             RestoreOriginRecorder origin)
             throws IOException {
+        long events =
+                new BackupEventCounter(BackupTarget.ofRestore(device))
+                        .count(manifest.mapSegments(manifest::inStore));
         Map<Integer, String> offlineReasons;
         RevokedUsers users;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
@@ -229,6 +234,9 @@ final class RestoreAttempt {
             cold.onAllErasuresApplied();
             offlineReasons = segments.finish(manifest);
             segments.recordChecksums(early.erasedSegments());
+            if (!settings.keepsSequences()) {
+                appendJumps(); // first, or a tombstone would reuse a sequence
+            }
             if (hasErased || early.hasErased()) {
                 store =
                         store.withAlso(
@@ -269,6 +277,7 @@ final class RestoreAttempt {
         }
         return new RestoreResult(
                 manifest,
+                events,
                 offlineReasons,
                 problems,
                 source.isPartial(manifest.id()),
@@ -277,6 +286,14 @@ final class RestoreAttempt {
                 users,
                 prepared.isStandby(),
                 coldDirectory);
+    }
+
+    private void appendJumps() throws IOException {
+        Duration age = Duration.between(Instant.parse(manifest.finishedAt()), Instant.now());
+        SequenceJumpWriter jumps = new SequenceJumpWriter(device, manifest, age);
+        for (SegmentCopy last : RestoreDirectory.openSegmentsOf(manifest)) {
+            jumps.appendTo(last);
+        }
     }
 
     /** Collects the later tombstones in the spool, and returns the later changes to users. */
@@ -337,7 +354,7 @@ final class RestoreAttempt {
         }
     }
 
-    /** Makes the server rewind the consumers of the partitions that end early. */
+    /** Makes the server rewind the checkpoints that may be ahead of the restored events. */
     private void recordEarlyEnds() throws IOException {
         BackupPositions heads = new BackupPositions(manifest);
         Map<Integer, Long> ends = new TreeMap<>();
@@ -355,7 +372,7 @@ final class RestoreAttempt {
             ends.put(id, heads.endOf(id));
         }
         // A checkpoint in one partition may be ahead of the events in another.
-        if (hasRemovedEntries || source.isPartial(manifest.id())) {
+        if (hasRemovedEntries || source.isPartial(manifest.id()) || !manifest.isOfOneInstant()) {
             for (int id = 0; id < store.partitionCount(); id++) {
                 ends.put(id, heads.endOf(id));
             }

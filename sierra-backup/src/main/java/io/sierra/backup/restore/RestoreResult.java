@@ -9,6 +9,7 @@ import java.util.Optional;
 /**
  * Describes the store that a {@link Restore} has created.
  *
+ * @param events the number of restored events, without the jumps of earlier restores
  * @param offlineReasons the reason for each partition that is offline
  * @param isPartial true if the backup was made from a cluster node that may lack acknowledged
  *     events
@@ -18,6 +19,7 @@ import java.util.Optional;
  */
 public record RestoreResult(
         BackupManifest manifest,
+        long events,
         Map<Integer, String> offlineReasons,
         List<RestoreProblem> problems,
         boolean isPartial,

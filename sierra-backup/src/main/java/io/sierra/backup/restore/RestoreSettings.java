@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param coldDirectory {@code archive.directory}; null without cold storage
  * @param isDrill true for a trial copy, which never writes to cold storage
+ * @param keepsSequences true to omit the jumps, so that new events may reuse sequences
  */
 public record RestoreSettings(
         SegmentCodec codec,
         @Nullable String coldDirectory,
         ArchiveGracePeriod timing,
-        boolean isDrill) {
+        boolean isDrill,
+        boolean keepsSequences) {
     /** Stores all segments on the local disk, in the format of the backup. */
     public static final RestoreSettings DEFAULT =
             new RestoreSettings(
@@ -23,6 +25,20 @@ public record RestoreSettings(
                     /* coldDirectory= */ null,
                     ArchiveGracePeriod.DEFAULT,
                     /* isDrill= */ false);
+
+    /** Creates the settings of a restore with jumps. */
+    public RestoreSettings(
+            SegmentCodec codec,
+            @Nullable String coldDirectory,
+            ArchiveGracePeriod timing,
+            boolean isDrill) {
+        this(codec, coldDirectory, timing, isDrill, /* keepsSequences= */ false);
+    }
+
+    public RestoreSettings keepingSequences() {
+        return new RestoreSettings(
+                codec, coldDirectory, timing, isDrill, /* keepsSequences= */ true);
+    }
 
     public boolean compresses() {
         return codec != SegmentCodec.NONE;

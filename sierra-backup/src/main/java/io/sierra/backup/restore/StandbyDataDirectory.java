@@ -1,5 +1,6 @@
 package io.sierra.backup.restore;
 
+import io.sierra.backup.BackupEventCounter;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
@@ -41,6 +42,7 @@ public record StandbyDataDirectory(
      */
     public record Status(
             BackupManifest base,
+            long events,
             Instant recoveryPoint,
             long deltaBytes,
             int downloadedSegments,
@@ -90,6 +92,7 @@ public record StandbyDataDirectory(
                     forecast.checkSpace(copy.deltaBytes(), cold.usableBytes());
                     return new Status(
                             base,
+                            new BackupEventCounter(source).count(base),
                             recoveryPoint,
                             copy.deltaBytes(),
                             downloaded,

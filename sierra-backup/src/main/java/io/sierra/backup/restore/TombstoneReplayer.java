@@ -264,7 +264,6 @@ public final class TombstoneReplayer {
 
     /** Writes the tombstones, except in offline partitions. */
     public void applyTo(EventStore store) throws IOException {
-        long[] watermarks = store.engine().reader().watermarks(store.partitioning());
         if (selected == PostBackupDeletionPolicy.ALL) {
             forEachShard(store, () -> recordSnapshotKinds(store));
         }
@@ -278,7 +277,7 @@ public final class TombstoneReplayer {
                 });
         if (selected == PostBackupDeletionPolicy.ALL) {
             for (SpooledTombstone prefix : prefixes) {
-                expire(store, prefix, watermarks[prefix.erasure().partitionId()]);
+                expire(store, prefix);
             }
             applyTrims(store);
         }
@@ -407,11 +406,10 @@ public final class TombstoneReplayer {
         }
     }
 
-    private void expire(EventStore store, SpooledTombstone tombstone, long restoredEnd)
-            throws IOException {
+    private void expire(EventStore store, SpooledTombstone tombstone) throws IOException {
         Tombstone erasure = tombstone.erasure();
         int id = erasure.partitionId();
-        long end = Math.min(erasure.lastSequence() + 1, restoredEnd);
+        long end = Math.min(erasure.lastSequence() + 1, ends[id]);
         if (erasure.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
                 && !isOffline(store, id, prefix + "*: expiry by age")
                 && erasure.firstSequence() < end) {

@@ -26,6 +26,8 @@ import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SequenceJumpCache;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.StreamListNotReadyException;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
@@ -60,6 +62,11 @@ final class ClusterReader implements EventReader {
     private final @Nullable RemoteReadClient others;
     private final Duration timeout;
     private final IntConsumer onEndAdvanced;
+    private final SequenceJumpCache jumps;
+
+    /** The reader from which the variants derive. */
+    private final EventReader root;
+
     private final EventReader nearby;
     private final EventReader withoutRetries;
     private final @Nullable PrefetchedScans prefetched;
@@ -81,6 +88,8 @@ final class ClusterReader implements EventReader {
         this.timeout = timeout;
         this.onEndAdvanced = onEndAdvanced;
         this.prefetched = null;
+        this.jumps = new SequenceJumpCache(id -> known.routeOf(id) == Route.FAILED);
+        this.root = this;
         this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
         this.withoutRetries = new ClusterReader(this, others, Duration.ZERO, null);
     }
@@ -99,6 +108,8 @@ final class ClusterReader implements EventReader {
         this.timeout = timeout;
         this.onEndAdvanced = parent.onEndAdvanced;
         this.prefetched = prefetched;
+        this.jumps = parent.jumps;
+        this.root = parent.root;
         this.nearby = others == null ? this : parent.nearby;
         this.withoutRetries =
                 timeout.isZero()
@@ -385,6 +396,16 @@ final class ClusterReader implements EventReader {
                                 Optional.ofNullable(
                                         ExpiredRangeCodec.readLoss(askExpired(request, wait))))
                 .orElse(null);
+    }
+
+    @Override
+    public SequenceJumps jumps(int partitionId) throws IOException {
+        return jumps.get(partitionId, this);
+    }
+
+    @Override
+    public @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return jumps.getIfCached(partitionId, root);
     }
 
     private MessageReader askExpired(ReadRequest request, Duration wait) throws IOException {

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param syncPolicy {@code always}, {@code interval} or {@code os}
  * @param recoveryMillis time taken to open the store
- * @param watermarks number of committed events in each partition
+ * @param watermarks the committed end of each partition
  * @param rebuild progress of rebuilding the indexes that were missing at startup
  * @param indexes index statistics of the open buckets
  */
@@ -21,7 +21,7 @@ public record NodeStatus(
         IndexRebuild rebuild,
         Indexes indexes) {
 
-    /** Returns the total number of committed events known to this node. */
+    /** Returns the number of committed sequences known to this node, including jumps. */
     public long events() {
         return watermarks.stream().mapToLong(Long::longValue).sum();
     }

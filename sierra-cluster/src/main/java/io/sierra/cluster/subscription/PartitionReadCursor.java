@@ -51,7 +51,7 @@ final class PartitionReadCursor extends EventReadCursor {
     boolean read(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId());
-        if (next >= watermark) {
+        if (next >= watermark || next >= end(reader, watermark)) {
             return false;
         }
         SkipLimitedEventVisitor pausing = new SkipLimitedEventVisitor(visitor, skips);
@@ -97,8 +97,8 @@ final class PartitionReadCursor extends EventReadCursor {
     }
 
     @Override
-    long end(EventReader reader, long watermark) {
-        return watermark;
+    long end(EventReader reader, long watermark) throws IOException {
+        return reader.jumps(partitionId()).skipBackward(watermark);
     }
 
     @Override

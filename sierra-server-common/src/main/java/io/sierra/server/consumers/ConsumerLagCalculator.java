@@ -7,8 +7,11 @@ import io.sierra.storage.read.DeadlineStreamContentKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.SequenceJumps;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -29,6 +32,7 @@ public final class ConsumerLagCalculator {
     private final LongSupplier nanoClock;
     private final EventReader reader;
     private final long[] ends;
+    private final Map<Integer, SequenceJumps> jumps = new HashMap<>();
     private final int window;
     private final byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
 
@@ -72,7 +76,11 @@ public final class ConsumerLagCalculator {
 
     /** Returns the lag in one partition, given the consumer's next sequence. */
     public long of(int partitionId, long next) {
-        long lag = Math.max(0, ends[partitionId] - next);
+        if (next >= ends[partitionId]) {
+            return 0;
+        }
+        loadJumps(partitionId);
+        long lag = depthOf(partitionId, next);
         int depth = (int) Math.min(lag, window);
         if (depth > examined[partitionId] && hasBudget(partitionId)) {
             long start = nanoClock.getAsLong();
@@ -80,6 +88,30 @@ public final class ConsumerLagCalculator {
             totalNanos += nanoClock.getAsLong() - start;
         }
         return lag - records.get(partitionId * window, partitionId * window + depth).cardinality();
+    }
+
+    private void loadJumps(int id) {
+        if (jumps.containsKey(id)) {
+            return;
+        }
+        try {
+            jumps.put(id, reader.jumps(id));
+        } catch (IOException _) {
+            jumps.put(id, SequenceJumps.NONE); // an upper bound is more useful than an error
+        }
+    }
+
+    private SequenceJumps jumpsOf(int id) {
+        return jumps.getOrDefault(id, SequenceJumps.NONE);
+    }
+
+    /** Returns the number of sequences outside the jumps from a position to the end. */
+    private long depthOf(int id, long position) {
+        return jumpsOf(id).countBefore(ends[id]) - jumpsOf(id).countBefore(position);
+    }
+
+    private long sequenceAt(int id, long depth) {
+        return jumpsOf(id).sequenceAt(jumpsOf(id).countBefore(ends[id]) - depth);
     }
 
     private boolean hasBudget(int id) {
@@ -91,7 +123,9 @@ public final class ConsumerLagCalculator {
     private void examine(int id, int depth) {
         ScanRange range =
                 new ScanRange(
-                        ends[id] - depth, ends[id] - examined[id] - 1, /* isBackwards= */ true);
+                        sequenceAt(id, depth),
+                        sequenceAt(id, examined[id] + 1L),
+                        /* isBackwards= */ true);
         try {
             if (reader.scanPartition(id, range, depth, ends[id], this::mark) == ScanRange.NO_MORE
                     && hasBudget(id)) {
@@ -108,7 +142,7 @@ public final class ConsumerLagCalculator {
                 SystemStreamKind.Reader.FEED.omits(
                         DeadlineStreamContentKind.kindOf(event, streamId));
         int id = event.partitionId();
-        int depth = (int) (ends[id] - event.partitionSequence());
+        int depth = (int) depthOf(id, event.partitionSequence());
         records.set(id * window + examined[id], id * window + depth - (isRecord ? 0 : 1));
         examined[id] = depth;
         long bytes = (long) event.payloadLengthBytes() + event.metadataLengthBytes();

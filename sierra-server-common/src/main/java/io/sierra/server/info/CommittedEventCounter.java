@@ -1,6 +1,7 @@
 package io.sierra.server.info;
 
 import io.sierra.cluster.Node;
+import io.sierra.storage.read.SequenceJumps;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,10 +38,12 @@ public final class CommittedEventCounter {
             if (ends.get(id) == UNKNOWN) {
                 requestReadIndex(id);
             }
-            if (ends.get(id) == UNKNOWN) {
+            long end = ends.get(id) == UNKNOWN ? UNKNOWN : raise(id, node.reader().watermark(id));
+            SequenceJumps jumps = node.reader().cachedJumps(id);
+            if (end == UNKNOWN || jumps == null) {
                 isComplete = false;
             } else {
-                sum += raise(id, node.reader().watermark(id));
+                sum += jumps.countBefore(end);
             }
         }
         return isComplete ? OptionalLong.of(sum) : OptionalLong.empty();

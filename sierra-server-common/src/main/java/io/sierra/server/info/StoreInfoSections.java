@@ -18,10 +18,11 @@ import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.read.SequenceJumps;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -56,7 +57,7 @@ final class StoreInfoSections {
         out.field("recovery", recovery(status));
         out.field("data_directory", status.directory());
         out.field("partition_key_rule", node.keyRule().name().toLowerCase(Locale.ROOT));
-        out.field("events", Math.max(0, status.events() - streams.lastAbsent()));
+        out.field("events", Math.max(0, sequenceCount() - streams.lastAbsent()));
         out.field("partitions_failed", failedPartitions());
         out.field("partitions_unreachable", KnownPartitionEndsCheck.unknown(node).count());
         disk(out, status);
@@ -171,16 +172,26 @@ final class StoreInfoSections {
         out.field("role", "master");
         out.field("connected_slaves", 0);
         out.field("master_replid", facts.runId());
-        out.field("master_repl_offset", node.status().events());
+        out.field("master_repl_offset", sequenceCount());
     }
 
     void partitions(InfoWriter out) {
-        List<Long> watermarks = node.status().watermarks();
-        for (int partition = 0; partition < watermarks.size(); partition++) {
+        for (int partition : node.partitionIds()) {
             out.field(
                     "partition_" + partition,
-                    "events=" + watermarks.get(partition) + stateOf(partition));
+                    "events=" + sequenceCount(partition) + stateOf(partition));
         }
+    }
+
+    private long sequenceCount() {
+        return Arrays.stream(node.partitionIds()).mapToLong(this::sequenceCount).sum();
+    }
+
+    /** Omits the jumps, and returns 0 until they are known. */
+    private long sequenceCount(int partition) {
+        long watermark = node.reader().watermark(partition);
+        SequenceJumps jumps = node.reader().cachedJumps(partition);
+        return jumps == null ? 0 : jumps.countBefore(watermark);
     }
 
     private String stateOf(int partition) {

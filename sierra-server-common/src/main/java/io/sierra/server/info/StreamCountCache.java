@@ -7,7 +7,6 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -69,9 +68,13 @@ final class StreamCountCache {
         long startNanos = System.nanoTime();
         long[] ends = reader.watermarks(partitioning);
         try {
+            long sequences = 0;
+            for (int id = 0; id < ends.length; id++) {
+                sequences += reader.jumps(id).countBefore(ends[id]);
+            }
             EventCounts counts =
                     new VisibleStreamCounter(NO_PREFIX, reader, ends).count(EventGrouping.NONE);
-            long absentEvents = Math.max(0, Arrays.stream(ends).sum() - counts.events());
+            long absentEvents = Math.max(0, sequences - counts.events());
             last = new Count(counts.streams(), absentEvents);
         } catch (IOException | RuntimeException e) {
             LOG.debug("failed to count the streams; keeping the previous count", e);

@@ -18,6 +18,7 @@ import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.WouldBlockException;
@@ -70,6 +71,16 @@ public final class AuthorizedEventReader implements EventReader {
     @Override
     public long watermark(int partitionId) {
         return reader.watermark(partitionId);
+    }
+
+    @Override
+    public SequenceJumps jumps(int partitionId) throws IOException {
+        return reader.jumps(partitionId);
+    }
+
+    @Override
+    public @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return reader.cachedJumps(partitionId);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.sierra.cluster.Node;
 import io.sierra.server.consumers.ConsumerLagCalculator;
 import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.state.KnownPartitionEndsCheck;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -21,7 +22,10 @@ final class FeedConsumerMetrics {
 
     static void addTo(
             MetricFamilyBuilder out, FeedConsumerRegistry pollers, Node node, long nowNanos) {
-        boolean isLagKnown = KnownPartitionEndsCheck.areKnown(node);
+        boolean isLagKnown =
+                KnownPartitionEndsCheck.areKnown(node)
+                        && Arrays.stream(node.partitionIds())
+                                .allMatch(id -> node.reader().cachedJumps(id) != null);
         long[] ends = node.reader().nearby().watermarks(node.partitioning());
         ConsumerLagCalculator lag = new ConsumerLagCalculator(node.reader().nearby(), ends);
         Map<Labels, Number> lags = new TreeMap<>();

@@ -13,6 +13,7 @@ import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ClientSession;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.ConnectionServices;
+import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.PendingAppend;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
@@ -21,6 +22,7 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -274,6 +276,9 @@ public final class CommandDispatcher implements RequestHandler {
                     || defersForLatest(command, follow, words)) {
                 return;
             }
+            if (!(finished instanceof DivergencePrecheck) && defersForDivergence(follow, words)) {
+                return;
+            }
             requireMemory();
         }
         run(command, request, /* stored= */ null);
@@ -326,6 +331,18 @@ public final class CommandDispatcher implements RequestHandler {
         defer(
                 words,
                 ReadBarrierPrecheck.await(guard.readBarrier(partitionIds), connection, isPubSub));
+        return true;
+    }
+
+    /** Defers a request that needs a {@link DivergencePrecheck}, and returns true if so. */
+    private boolean defersForDivergence(Request.Follow follow, Arguments words) {
+        DivergenceCheck check = new DivergenceCheck(node(), stalenessGuard());
+        List<ConsumerPosition> positions =
+                follow.positions().get().stream().filter(check::isInDoubt).toList();
+        if (positions.isEmpty()) {
+            return false;
+        }
+        defer(words, DivergencePrecheck.start(check, positions, connection));
         return true;
     }
 

@@ -52,7 +52,7 @@ public non-sealed interface ClientReadRequest extends Request {
     }
 
     /** Returns true if the read needs only the watermark, so the event loop can answer it. */
-    default boolean needsNoReader() {
+    default boolean needsNoReader(Node node) {
         return false;
     }
 

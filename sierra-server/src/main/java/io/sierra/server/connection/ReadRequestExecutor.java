@@ -77,6 +77,10 @@ final class ReadRequestExecutor {
         NEEDS_COLD_STORAGE
     }
 
+    boolean needsNoReader(PendingRead read) {
+        return read.read().needsNoReader(node);
+    }
+
     /** Executes a read. A failure, such as corruption, affects only this read. */
     Outcome execute(PendingRead read) {
         return execute(read, reader);

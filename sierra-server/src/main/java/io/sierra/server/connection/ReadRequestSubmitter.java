@@ -94,7 +94,7 @@ final class ReadRequestSubmitter {
             if (read.error() != null) {
                 read.onEventLoop();
                 done = true;
-            } else if (read.read().needsNoReader()) {
+            } else if (readers.isUnneededFor(read)) {
                 readers.answer(read);
                 read.onEventLoop();
                 done = true;

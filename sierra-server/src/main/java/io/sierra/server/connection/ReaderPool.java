@@ -50,6 +50,11 @@ final class ReaderPool implements AutoCloseable {
         }
     }
 
+    /** Returns true if {@link #answer} can execute a read. */
+    boolean isUnneededFor(PendingRead read) {
+        return executor.needsNoReader(read);
+    }
+
     /**
      * Executes a read on the calling thread. Only for reads with {@link
      * ClientReadRequest#needsNoReader}.

@@ -56,18 +56,28 @@ public sealed interface Request
      *
      * @param isConsumer whether the request delivers events
      * @param latest the partitions that are read from LATEST
+     * @param positions the positions at which a consumer resumes
      */
     record Follow(
-            List<StreamId> streams, boolean isConsumer, Supplier<IntStream> latest, Runnable begin)
+            List<StreamId> streams,
+            boolean isConsumer,
+            Supplier<IntStream> latest,
+            Supplier<List<ConsumerPosition>> positions,
+            Runnable begin)
             implements Request {
         /** Creates a request that delivers no events. */
         public Follow(List<StreamId> streams, Runnable begin) {
-            this(streams, /* isConsumer= */ false, IntStream::empty, begin);
+            this(streams, /* isConsumer= */ false, IntStream::empty, List::of, begin);
         }
 
         public static Follow ofConsumer(
                 List<StreamId> streams, Supplier<IntStream> latest, Runnable begin) {
-            return new Follow(streams, /* isConsumer= */ true, latest, begin);
+            return new Follow(streams, /* isConsumer= */ true, latest, List::of, begin);
+        }
+
+        /** Returns this request, to be rejected if a restore has invalidated a position. */
+        public Follow resumingAt(Supplier<List<ConsumerPosition>> stored) {
+            return new Follow(streams, isConsumer, latest, stored, begin);
         }
     }
 }

@@ -40,6 +40,8 @@ final class PartitionLog {
     /** The lost runs that were read or written since startup: first index to last index. */
     private final NavigableMap<Long, Long> lostRuns = new TreeMap<>();
 
+    private boolean hasLosses;
+
     /** The highest term voted for (promised), or 0. Leaders of earlier terms are rejected. */
     private long promised;
 
@@ -113,6 +115,7 @@ final class PartitionLog {
         watermark = previous.watermark;
         replicatedNanos = previous.replicatedNanos;
         lostRuns.putAll(previous.lostRuns.headMap(lastLogIndex(), /* inclusive= */ true));
+        hasLosses |= previous.hasLosses;
     }
 
     long lastLogIndex() {
@@ -281,17 +284,20 @@ final class PartitionLog {
         if (entry.kind() == FrameKind.CONFIGURATION) {
             configurations.add(entry.logIndex(), entry.body());
         } else if (entry.kind() == FrameKind.LOST) {
-            noteLost(entry.logIndex(), entry.lastLogIndex());
+            noteLost(entry);
         }
         noteEvents();
     }
 
-    void noteLost(long firstIndex, long lastIndex) {
-        lostRuns.put(firstIndex, lastIndex);
+    /** Records a LOST frame. Replication transfers a jump like a lost run of one entry. */
+    void noteLost(FrameReader run) {
+        lostRuns.put(run.logIndex(), run.lastLogIndex());
+        hasLosses |= run.isLoss();
     }
 
-    boolean hasLostRuns() {
-        return !lostRuns.isEmpty();
+    /** Returns true if a lost run other than a jump was read or written since startup. */
+    boolean hasLosses() {
+        return hasLosses;
     }
 
     boolean isKnownLost(long logIndex) {

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.io.FrameLayout;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -169,7 +170,8 @@ public final class ReplicaCatchUpReader {
             EncodedEntry last = entries.getLast();
             // A lost run is read repeatedly, while the leader asks other replicas for its events.
             if (last.lastLogIndex() == batch.lastIndex()
-                    && !logs.apply(partitionId).hasLostRuns()) {
+                    && !logs.apply(partitionId).hasLosses()
+                    && entries.stream().noneMatch(entry -> entry.kind() == FrameKind.LOST)) {
                 cache.evict(partitionId, logIndex);
             }
             readAhead(partitionId, batch.lastIndex() + 1);

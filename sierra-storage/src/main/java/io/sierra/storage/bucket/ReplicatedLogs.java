@@ -81,7 +81,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Returns true if a partition may have stream versions that this replica does not know. */
     public boolean mayLackVersions(int partitionId) {
-        return mayHaveLoss(partitionId) || log(partitionId).hasLostRuns();
+        return mayHaveLoss(partitionId) || log(partitionId).hasLosses();
     }
 
     /**
@@ -238,7 +238,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         UncommittedEntry added = UncommittedEntry.of(reader);
         String neededFeature = deletionFeature(added.erasure());
         if ((reader.hasLongStreamId() && !tryEnable(FormatFeatures.LONG_IDS))
-                || (entry.kind() == FrameKind.LOST
+                || (entry.isLoss()
                         && !losses.tryMark(
                                 log.partitionId(), entry.firstSequence(), log.nextSequence()))
                 || (neededFeature != null && !tryEnable(neededFeature))) {
@@ -394,7 +394,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         if (entry.kind() == FrameKind.CONFIGURATION) {
             log.configurations().add(entry.logIndex(), reader.body());
         } else if (entry.kind() == FrameKind.LOST) {
-            log.noteLost(entry.logIndex(), entry.lastLogIndex());
+            log.noteLost(reader);
         }
         writer.addUncommitted(entry.lengthBytes());
         staged.add(log);
@@ -447,7 +447,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         List<EncodedEntry> entries = history.read(partitionId, logIndex, maxBytes);
         for (EncodedEntry entry : entries) {
             if (entry.kind() == FrameKind.LOST) {
-                log(partitionId).noteLost(entry.logIndex(), entry.lastLogIndex());
+                log(partitionId).noteLost(entry.reader());
             }
         }
         return entries;

@@ -2,6 +2,7 @@ package io.sierra.storage.catalogue;
 
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.Watermark;
 import java.io.IOException;
 import java.util.HashMap;
@@ -41,12 +42,17 @@ final class InMemoryRowTable {
     }
 
     /** Returns the number of committed events in these partitions that are not scanned yet. */
-    synchronized long unscannedEvents(IntPredicate partitions) {
-        return watermarks.entrySet().stream()
-                .filter(partition -> partitions.test(partition.getKey()))
-                .mapToLong(partition ->
-                        partition.getValue().end() - next.getOrDefault(partition.getKey(), 0L))
-                .sum();
+    synchronized long unscannedEvents(IntPredicate partitions) throws IOException {
+        long events = 0;
+        for (Map.Entry<Integer, Watermark> partition : watermarks.entrySet()) {
+            int id = partition.getKey();
+            if (partitions.test(id)) {
+                long end = partition.getValue().end();
+                SequenceJumps jumps = reader.jumps(id, end);
+                events += jumps.countBefore(end) - jumps.countBefore(next.getOrDefault(id, 0L));
+            }
+        }
+        return events;
     }
 
     /** Scans the events committed since the last call. {@code files} precede this table. */

@@ -320,7 +320,7 @@ final class BucketCheck implements LogWalk.Listener {
             isIntact &= belongsToBucket(frame, frame.partitionId());
         }
         gone.onFrame(frame);
-        if (frame.kind() == FrameKind.LOST) {
+        if (frame.isLoss()) {
             withLosses.add(frame.partitionId());
             Loss loss = new Loss(frame.partitionId(), frame.firstSequence(), frame.endSequence());
             listener.noted(

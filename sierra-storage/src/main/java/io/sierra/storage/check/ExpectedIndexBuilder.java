@@ -4,6 +4,7 @@ import io.sierra.storage.index.IndexCheck;
 import io.sierra.storage.index.IndexInputSink;
 import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.index.TemporarySegmentIndex;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,10 @@ final class ExpectedIndexBuilder implements IndexInputSink {
             case LifeEnd end -> index.withRoom().accept(end);
             case Trim _ -> {} // optional in an index
             case Loss loss -> {
-                lostEvents += loss.endSequence() - loss.firstSequence();
+                if (!SequenceJump.isMarked(
+                        loss.firstSequence(), loss.endSequence(), loss.versions())) {
+                    lostEvents += loss.endSequence() - loss.firstSequence();
+                }
                 IndexCheck.add(index.withRoom(), loss);
             }
         }

@@ -14,6 +14,7 @@ import io.sierra.storage.index.TemporarySegmentIndex;
 import io.sierra.storage.io.ScratchDirectory;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SequenceJump;
 import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -287,7 +288,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
 
         /** Counts the current stream, unless all its events have expired. */
         void endStream() throws IOException {
-            if (lastLocation == FrameLocation.NONE) {
+            if (lastLocation == FrameLocation.NONE || SequenceJump.isMarkerKey(keyLow)) {
                 return;
             }
             if (gone.mayHaveDeadKeys(FrameLocation.segmentNumber(lastLocation))) {

@@ -1,7 +1,6 @@
 package io.sierra.storage.healing;
 
 import io.sierra.storage.bucket.HealableBucket;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
@@ -100,7 +99,7 @@ final class AcceptedDataLossFinder {
     }
 
     private static void addIfLost(FrameReader frame, Map<Integer, SequenceSet> found) {
-        if (frame.kind() == FrameKind.LOST && frame.firstSequence() < frame.endSequence()) {
+        if (frame.isLoss() && frame.firstSequence() < frame.endSequence()) {
             found.merge(
                     frame.partitionId(),
                     SequenceSet.of(frame.firstSequence(), frame.endSequence()),

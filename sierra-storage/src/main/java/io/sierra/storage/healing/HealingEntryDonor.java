@@ -165,7 +165,7 @@ public final class HealingEntryDonor {
                     && index >= request.firstIndex()
                     && bytes < REPLY_BYTES) {
                 FrameReader frame = frames.read(fragment, index);
-                if (frame.kind() == FrameKind.LOST) {
+                if (frame.isLoss()) {
                     break;
                 }
                 index = frame.logIndex() - 1;

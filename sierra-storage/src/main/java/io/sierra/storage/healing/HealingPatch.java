@@ -282,7 +282,8 @@ final class HealingPatch {
                 spoolOffset += spool.read(ByteBuffer.wrap(frame), spoolOffset);
                 EncodedEntry entry = new EncodedEntry(frame);
                 writeEntry(target, range, entry);
-                matchesIndex &= !entry.kind().hasEvents() || header.getLong(0) == range.end;
+                boolean isIndexed = entry.kind().hasEvents() || entry.kind() == FrameKind.LOST;
+                matchesIndex &= !isIndexed || header.getLong(0) == range.end;
             }
         }
     }
@@ -327,7 +328,7 @@ final class HealingPatch {
         return features;
     }
 
-    /** Returns true if each written transaction is at its indexed offset. */
+    /** Returns true if each written transaction or jump is at its indexed offset. */
     boolean matchesIndex() {
         return matchesIndex;
     }

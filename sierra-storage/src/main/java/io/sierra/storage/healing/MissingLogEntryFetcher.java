@@ -78,7 +78,7 @@ final class MissingLogEntryFetcher {
      * digest for entry 7, so the terms are compared instead (rule X5).
      */
     private boolean endsAt(EncodedEntry entry, Position end) {
-        if (entry.partitionId() != partitionId || entry.kind() == FrameKind.LOST) {
+        if (entry.partitionId() != partitionId || entry.isLoss()) {
             return false;
         }
         if (entry.logIndex() <= end.lastLogIndex() && end.lastLogIndex() < entry.lastLogIndex()) {

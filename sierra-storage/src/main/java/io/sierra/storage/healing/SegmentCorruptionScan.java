@@ -37,6 +37,7 @@ final class SegmentCorruptionScan {
     private @Nullable String problem;
     private long dataEnd;
     private long lostNumbers;
+    private boolean hasLoss;
     private boolean isMissing;
 
     private SegmentCorruptionScan(SegmentId segment) {
@@ -136,6 +137,7 @@ final class SegmentCorruptionScan {
         }
         if (entry.kind() == FrameKind.LOST) {
             lostNumbers += entry.hole().numbers();
+            hasLoss |= entry.isLoss();
         }
     }
 
@@ -197,6 +199,11 @@ final class SegmentCorruptionScan {
     /** See {@link SegmentHeader#lostNumbers}. */
     long lostNumbers() {
         return lostNumbers;
+    }
+
+    /** Returns true if an intact frame records an accepted data loss. */
+    boolean hasLoss() {
+        return hasLoss;
     }
 
     boolean isMissing() {

@@ -227,9 +227,9 @@ final class SegmentHealer implements AutoCloseable {
                         bucket.files().storeId(),
                         successor == null ? nowNanos() : successor.header.createdAtNanos(),
                         scan.number() == 0 ? 0 : previousDataEnd(chains, movedBytes));
-        return scan.lostNumbers() == 0
-                ? rebuilt
-                : rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers());
+        return scan.hasLoss()
+                ? rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers())
+                : rebuilt.withJumps(scan.lostNumbers());
     }
 
     /**

@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.ScratchDirectory;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -85,7 +86,9 @@ public final class StreamEventCountReader implements AutoCloseable {
                 lastSegment = all.segmentNumber();
                 more = all.next();
             } while (more && all.keyHigh() == keyHigh && all.keyLow() == keyLow);
-            visitor.onStream(keyHigh, keyLow, events, lastSegment, lastVersion);
+            if (!SequenceJump.isMarkerKey(keyLow)) {
+                visitor.onStream(keyHigh, keyLow, events, lastSegment, lastVersion);
+            }
         }
     }
 

@@ -19,6 +19,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.LostEventRange;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SequenceJump;
 import io.sierra.storage.selection.IndexQuery;
 import io.sierra.storage.selection.SelectionIndex;
 import java.io.IOException;
@@ -397,10 +398,18 @@ public final class BucketReader {
         }
     }
 
-    @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
+    /** Takes a watermark that was obtained before this call. */
+    @Nullable LostEventRange lostRange(int partitionId, long sequence, long watermark)
+            throws IOException {
         FoundEvent found = new FoundEvent();
-        if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
+        long first = index.lastSequenceUpTo(partitionId, sequence, found);
+        if (first < 0) {
             return null;
+        }
+        long next = index.firstSequenceFrom(partitionId, first + 1);
+        SequenceJump jump = new SequenceJump(first, next < 0 ? watermark : next);
+        if (sequence < jump.endSequence() && isIndexed(jump, partitionId)) {
+            return new LostEventRange(first, jump.endSequence(), List.of(jump.marker(partitionId)));
         }
         try (FrameCursor cursor = cursor()) {
             FrameReader frame = cursor.moveToUnlessGone(found.location());
@@ -409,6 +418,17 @@ public final class BucketReader {
                             frame.firstSequence(), frame.endSequence(), frame.lostVersions())
                     : null;
         }
+    }
+
+    /** Returns the jumps of a partition below a watermark. */
+    public SequenceJumps jumps(int partitionId, long watermark) throws IOException {
+        return SequenceJumps.find(watermark, at -> lostRange(partitionId, at, watermark));
+    }
+
+    /** Recognizes a jump without its frame, which may be in cold storage. */
+    private boolean isIndexed(SequenceJump jump, int partitionId) throws IOException {
+        LostEntries.Versions marker = jump.marker(partitionId);
+        return index.firstStreamVersionFrom(marker.keyHigh(), marker.keyLow(), 0) >= 0;
     }
 
     private BooleanSupplier isOffline(int partitionId) {

@@ -181,7 +181,8 @@ public interface EventReader {
     boolean hasStream(StreamId streamId, long[] watermarks) throws IOException;
 
     /**
-     * Describes the expired and lost events in a range of sequences, for copying a partition.
+     * Describes the expired and lost events in a range of sequences, for copying a partition. A
+     * jump counts as a loss, which {@link #lostRange} describes.
      *
      * @param endSequence exclusive; must not exceed the watermark
      */
@@ -192,16 +193,29 @@ public interface EventReader {
 
     /**
      * Like {@link #expiredRange}, for a caller that needs no last versions. The search can
-     * therefore jump over compacted events.
+     * therefore skip compacted events. A jump is no loss here.
      */
     default ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
             throws IOException {
         return expiredRange(partitionId, firstSequence, endSequence);
     }
 
-    /** Returns the accepted loss that includes a committed sequence, or null if none is known. */
+    /** Returns the accepted loss or the jump that includes a committed sequence, or null. */
     default @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
         return null;
+    }
+
+    /** Returns the jumps that restores have left in a partition, up to its current watermark. */
+    default SequenceJumps jumps(int partitionId) throws IOException {
+        return SequenceJumps.NONE;
+    }
+
+    /**
+     * Like {@link #jumps}, but never blocks. Returns null while the jumps are being loaded, which
+     * happens only in a restored store.
+     */
+    default @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return SequenceJumps.NONE;
     }
 
     /**

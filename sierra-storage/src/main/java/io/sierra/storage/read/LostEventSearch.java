@@ -1,6 +1,5 @@
 package io.sierra.storage.read;
 
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +33,7 @@ final class LostEventSearch {
     private static boolean isOnLoss(PartitionScanner scanner, long sequence) {
         FrameReader frame = scanner.cursor.lastFrame();
         return frame != null
-                && frame.kind() == FrameKind.LOST
+                && frame.isLoss()
                 && PartitionScanner.isLost(frame, scanner.partitionId, sequence);
     }
 }

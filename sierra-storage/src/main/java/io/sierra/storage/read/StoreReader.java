@@ -34,6 +34,7 @@ public final class StoreReader implements EventReader {
     private final IntFunction<@Nullable String> offlineReason;
     private final BooleanSupplier anyOffline;
     private final ReadCacheBudget cacheBudget;
+    private final SequenceJumpCache jumps;
 
     /** Provides the readers of a store's buckets. */
     public interface BucketReaders {
@@ -63,6 +64,7 @@ public final class StoreReader implements EventReader {
         this.watermarks = List.copyOf(watermarks);
         this.offlineReason = offlineReason;
         this.anyOffline = anyOffline;
+        this.jumps = new SequenceJumpCache(id -> offlineReason.apply(id) != null);
         setCacheBytes(
                 Math.min(DEFAULT_CACHE_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / CACHE_DIVISOR));
         cacheBudget.onShrink(this::clearCaches);
@@ -449,13 +451,25 @@ public final class StoreReader implements EventReader {
 
     @Override
     public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
+        long watermark = watermark(partitionId);
         return readUnlessOffline(
                         partitionId,
                         sequence + 1,
                         () ->
                                 Optional.ofNullable(
-                                        buckets.of(partitionId).lostRange(partitionId, sequence)))
+                                        buckets.of(partitionId)
+                                                .lostRange(partitionId, sequence, watermark)))
                 .orElse(null);
+    }
+
+    @Override
+    public SequenceJumps jumps(int partitionId) throws IOException {
+        return jumps.get(partitionId, this);
+    }
+
+    @Override
+    public @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return jumps.getIfCached(partitionId, this);
     }
 
     @Override

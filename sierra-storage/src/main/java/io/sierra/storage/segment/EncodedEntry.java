@@ -107,6 +107,11 @@ public final class EncodedEntry {
         return firstSequence() == UNKNOWN_SEQUENCE;
     }
 
+    /** See {@link FrameReader#isLoss}. */
+    public boolean isLoss() {
+        return kind() == FrameKind.LOST && reader().isLoss();
+    }
+
     /** Decodes the range of lost or expired entries that this frame stands for. */
     public LostEntries run() {
         return reader().hole();

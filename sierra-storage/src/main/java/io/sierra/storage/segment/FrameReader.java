@@ -407,6 +407,17 @@ public final class FrameReader {
                 data, frame + FrameLayout.HEADER_LENGTH, stored - FrameLayout.HEADER_LENGTH);
     }
 
+    /** Returns true if this frame is a {@link SequenceJump}. */
+    public boolean isJump() {
+        return kind() == FrameKind.LOST
+                && SequenceJump.isMarked(firstSequence(), endSequence(), lostVersions());
+    }
+
+    /** Returns true if this frame records an accepted data loss. */
+    public boolean isLoss() {
+        return kind() == FrameKind.LOST && !isJump();
+    }
+
     /** Returns the entries that a {@linkplain FrameKind#isHole marker frame} replaces. */
     public LostEntries hole() {
         return new LostEntries(

@@ -10,4 +10,9 @@ import java.util.List;
  * @param versions the stream versions known to be lost, which must not be assigned again
  */
 public record LostEventRange(
-        long firstSequence, long endSequence, List<LostEntries.Versions> versions) {}
+        long firstSequence, long endSequence, List<LostEntries.Versions> versions) {
+    /** Returns true if the range is a {@link SequenceJump}, in which no event was lost. */
+    public boolean isJump() {
+        return SequenceJump.isMarked(firstSequence, endSequence, versions);
+    }
+}

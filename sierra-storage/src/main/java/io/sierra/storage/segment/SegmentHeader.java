@@ -61,10 +61,18 @@ public record SegmentHeader(
                 lostNumbers + numbers);
     }
 
+    /**
+     * Returns a copy that includes the sequences of jumps, so that a repair can bound the loss of
+     * their frames.
+     */
+    public SegmentHeader withJumps(long sequences) {
+        return withLossAcceptedAt(lossAcceptedNanos, sequences);
+    }
+
     /** Returns a copy that includes the losses of a segment copy from which frames are restored. */
     public SegmentHeader withLossesOf(SegmentHeader copy) {
         if (copy.lossAcceptedNanos == lossAcceptedNanos) {
-            return this; // the losses are already counted
+            return withJumps(Math.max(0, copy.lostNumbers - lostNumbers)); // the losses are counted
         }
         // Change the timestamp, or a backup would mistake an older copy for this version.
         long now = Math.max(lossAcceptedNanos + 1, copy.lossAcceptedNanos);

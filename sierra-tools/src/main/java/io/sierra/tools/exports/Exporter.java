@@ -46,7 +46,7 @@ final class Exporter implements ScanMerger.Receiver {
 
     /** Writes the events and deadlines of the scans. Returns the number of events. */
     long export(List<ExportScanSpec> scans, Consumer<String> warn) throws IOException {
-        expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
+        expected = scans.stream().mapToLong(ExportScanSpec::count).sum();
         if (scans.getFirst().isOfStream()) {
             for (ExportScanSpec scan : scans) {
                 var _ = ScanMerger.merge(List.of(scan), link, this);

@@ -2,9 +2,11 @@ package io.sierra.tools.remote;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.consumer.BoundedScanOption;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param command the scan command and its arguments before the range
  * @param options the arguments after the range
  * @param position the event field that the range refers to
- * @param events the number of events when the export started
+ * @param events the exclusive end position when the export started
+ * @param count the number of positions before that end, without the jumps of restores
  * @param isBounded true to exclude events that are appended during the export
  * @param filters the filters that the server applies
  */
@@ -25,6 +28,7 @@ public record ExportScanSpec(
         List<Object> options,
         String position,
         long events,
+        long count,
         boolean isBounded,
         Filters filters) {
 
@@ -50,14 +54,38 @@ public record ExportScanSpec(
     /** Creates the scan of a partition, given its id or one of its partition keys. */
     public static ExportScanSpec ofPartition(ReconnectingClient link, String selector)
             throws IOException {
-        RespValue last = link.call(List.of("EPSEQ", selector));
+        long end = countUpTo(link.call(List.of("EPSEQ", selector)));
         return new ExportScanSpec(
                 List.of("EPSCAN", selector),
                 List.of(),
                 "partition_sequence",
-                countUpTo(last),
+                end,
+                countWithoutJumps(link, selector, end),
                 /* isBounded= */ false,
                 Filters.NONE);
+    }
+
+    /** Also omits the expired events next to a jump, because it finds the events around it. */
+    private static long countWithoutJumps(ReconnectingClient link, String selector, long end)
+            throws IOException {
+        long count = end;
+        long probe = SequenceJump.MIN_LENGTH - 1;
+        while (probe < end) {
+            long gapStart = nearestSequence(link, selector, probe, "-").orElse(-1) + 1;
+            long gapEnd = Math.min(end, nearestSequence(link, selector, probe, "+").orElse(end));
+            count -= Math.max(0, gapEnd - gapStart);
+            probe = gapEnd + SequenceJump.MIN_LENGTH;
+        }
+        return count;
+    }
+
+    private static OptionalLong nearestSequence(
+            ReconnectingClient link, String selector, long from, String bound) throws IOException {
+        List<RespValue.Dictionary> found =
+                StreamRef.eventsOf(link.call(List.of("EPSCAN", selector, from, bound, "COUNT", 1)));
+        return found.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(found.getFirst().number("partition_sequence"));
     }
 
     /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
@@ -82,6 +110,7 @@ public record ExportScanSpec(
                 options,
                 "stream_version",
                 events,
+                /* count= */ events,
                 /* isBounded= */ false,
                 Filters.NONE);
     }
@@ -89,11 +118,11 @@ public record ExportScanSpec(
     /** Returns this scan, limited to the events that existed when it was created. */
     public ExportScanSpec bounded() {
         return new ExportScanSpec(
-                command, options, position, events, /* isBounded= */ true, filters);
+                command, options, position, events, count, /* isBounded= */ true, filters);
     }
 
     public ExportScanSpec with(Filters newFilters) {
-        return new ExportScanSpec(command, options, position, events, isBounded, newFilters);
+        return new ExportScanSpec(command, options, position, events, count, isBounded, newFilters);
     }
 
     public boolean isOfStream() {
@@ -115,8 +144,8 @@ public record ExportScanSpec(
                 .toList();
     }
 
-    /** Returns the command that reads up to {@code count} events from a position. */
-    List<Object> page(long first, int count, boolean isBeforeDeadline) {
+    /** Returns the command that reads up to {@code limit} events from a position. */
+    List<Object> page(long first, int limit, boolean isBeforeDeadline) {
         List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
         List<Object> untilDeadline = isBeforeDeadline ? filters.untilDeadline : List.of();
         boolean isFiltered = !filters.always.isEmpty() || !untilDeadline.isEmpty();
@@ -128,7 +157,7 @@ public record ExportScanSpec(
                         filters.always,
                         untilDeadline,
                         needsBound ? BoundedScanOption.OPTION : List.of(),
-                        List.<Object>of("COUNT", count),
+                        List.<Object>of("COUNT", limit),
                         EventArrayMapView.FIELDS)
                 .flatMap(List::stream)
                 .toList();

@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,11 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     private final boolean isAsItWas;
     private final Optional<RestoreOrigin.Chain> origin;
     private BackupReadThrottle pacer;
+    private Cut lastCut;
+
+    /** The number of events between the first cut and {@link #lastCut}. */
+    private long cutEvents;
+
     private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
 
@@ -115,7 +121,8 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
                             : Optional.empty();
             isAsItWas = reply.entries().containsKey("as_it_was");
             origin = originIn(reply);
-            pacer = pacerFor(Duration.ZERO, cut);
+            lastCut = cut;
+            pacer = pacerFor(Duration.ZERO);
         } catch (RespValue.RefusedException e) {
             link.close();
             throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
@@ -200,16 +207,20 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
 
     /** Spreads the reads after each later cut over a part of the interval between the cuts. */
     public void paceReads(Duration interval) {
-        pacer = pacerFor(interval, cut);
+        pacer = pacerFor(interval);
     }
 
-    private static BackupReadThrottle pacerFor(Duration interval, Cut first) {
+    private BackupReadThrottle pacerFor(Duration interval) {
         return new BackupReadThrottle(
-                interval, eventsIn(first), System::nanoTime, LockSupport::parkNanos);
+                interval, cutEvents, System::nanoTime, LockSupport::parkNanos);
     }
 
-    private static long eventsIn(Cut cut) {
-        return cut.ends().stream().mapToLong(Long::longValue).sum();
+    /** Omits the partitions that either cut lacks, whose ends may include jumps. */
+    private static long eventsBetween(Cut earlier, Cut later) {
+        return IntStream.range(0, later.ends().size())
+                .filter(id -> earlier.ends().get(id) >= 0 && later.ends().get(id) >= 0)
+                .mapToLong(id -> later.ends().get(id) - earlier.ends().get(id))
+                .sum();
     }
 
     private static Cut read(RespValue.Dictionary reply) throws IOException {
@@ -251,7 +262,9 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
         }
         hasExpiry = later.store().features().contains(FormatFeatures.EXPIRED);
         wasLastCutOfOneInstant = later.isOfOneInstant();
-        pacer.onCut(eventsIn(later));
+        cutEvents += eventsBetween(lastCut, later);
+        lastCut = later;
+        pacer.onCut(cutEvents);
         return new EventBackup.Cut(later.store().features(), later.ends(), later.isOfOneInstant());
     }
 

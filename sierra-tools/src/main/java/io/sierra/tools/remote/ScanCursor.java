@@ -2,6 +2,7 @@ package io.sierra.tools.remote;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.SystemStreamKind;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,6 +47,9 @@ public final class ScanCursor {
     private int pageEvents;
     private long next;
     private boolean hasMore = true;
+
+    /** The length of the jumps before {@link #next}, which restores have left. */
+    private long jumped;
 
     /** True while the server applies {@link ExportScanSpec.Filters#untilDeadline()}. */
     private boolean isBeforeDeadline;
@@ -150,7 +154,10 @@ public final class ScanCursor {
     private void readPage() throws IOException {
         long first = next;
         List<RespValue.Dictionary> page = advance();
-        receiver.onAdvance((hasMore ? next : Math.max(next, scan.events())) - first);
+        long passed = (hasMore ? next : Math.max(next, scan.events())) - first;
+        long skipped = passed < SequenceJump.MIN_LENGTH ? 0 : passed - page.size();
+        jumped += skipped;
+        receiver.onAdvance(passed - skipped);
         if (page.isEmpty()) {
             return;
         }
@@ -164,7 +171,7 @@ public final class ScanCursor {
                     TimeUnit.MILLISECONDS.toNanos(event.number("timestamp"))
                             + fractions.getOrDefault(position, 0);
             // A merge would never end if applications wrote faster than it reads.
-            boolean isOutrun = position > 2 * scan.events() + MAX_PAGE_EVENTS;
+            boolean isOutrun = position - jumped > 2 * scan.count() + MAX_PAGE_EVENTS;
             boolean waits =
                     !isOutrun && !SystemStreamKind.Reader.FEED.omits(event.text("stream_id"));
             bytes += EVENT_BYTES + event.bytes("payload").length + event.bytes("metadata").length;

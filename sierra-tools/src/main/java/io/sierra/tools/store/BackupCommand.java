@@ -3,6 +3,7 @@ package io.sierra.tools.store;
 import static java.util.Objects.requireNonNull;
 
 import io.sierra.backup.Backup;
+import io.sierra.backup.BackupEventCounter;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupPruner;
 import io.sierra.backup.BackupTarget;
@@ -382,7 +383,7 @@ final class BackupCommand extends AbstractDataDirectoryCommand {
                     "backup %s: %,d events in %,d segments, %,d bytes; %,d segments, %,d bytes"
                             + " copied in %.1f s%n",
                     manifest.id(),
-                    manifest.events(),
+                    new BackupEventCounter(backups).count(manifest),
                     manifest.segments().size(),
                     manifest.lengthBytes(),
                     result.copiedFiles(),

@@ -1,5 +1,6 @@
 package io.sierra.tools.store;
 
+import io.sierra.backup.BackupEventCounter;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.BackupTarget;
@@ -27,6 +28,7 @@ final class BackupListing {
             problems.add("the target contains no backup that can be restored");
         }
         RecoveryPoints points = new RecoveryPoints(backups);
+        BackupEventCounter events = new BackupEventCounter(backups);
         Map<SegmentCopy, Optional<String>> checked = new HashMap<>();
         for (BackupManifest manifest : contents.readable()) {
             List<String> found = new ArrayList<>(manifest.damages());
@@ -47,7 +49,7 @@ final class BackupListing {
             out.printf(
                     "%s  %,d events, %,d segments, %,d bytes%s%s%n",
                     manifest.id(),
-                    manifest.events(),
+                    events.count(manifest),
                     manifest.segments().size(),
                     manifest.lengthBytes(),
                     backups.isPartial(manifest.id())

@@ -62,6 +62,9 @@ final class JsonFramePrinter implements SegmentFramePrinter {
                 json.writeNumberField("term", frame.term());
                 json.writeNumberField("first_sequence", frame.firstSequence());
                 json.writeNumberField("end_sequence", frame.endSequence());
+                if (frame.isJump()) {
+                    json.writeBooleanField("jump", true);
+                }
                 json.writeStringField("chain", hex(frame.chain()));
                 json.writeStringField("digest", hex(frame.digest()));
             }

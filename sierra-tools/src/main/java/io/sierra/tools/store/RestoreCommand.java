@@ -64,10 +64,19 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
     private static final String CONSUMER_ADVICE =
             """
             Consumers that have read events newer than this backup need your attention:
+              EFEED, EPREAD and EPSUB consumers stop with DIVERGED, and Java processors with
+              DivergedException. Rebuild their read models.
+              EREAD and ESUB consumers get DIVERGED only until their stream has grown again.
+              Reset their checkpoints and rebuild their read models before you start the writers.\
+            """;
+
+    private static final String KEPT_SEQUENCES_ADVICE =
+            """
+            Consumers that have read events newer than this backup need your attention:
               EFEED consumers stop with DIVERGED, and Java processors with DivergedException.
-                Rebuild their read models.
-              EPREAD and EPSUB consumers with their own checkpoints silently skip new events.
-                Reset their checkpoints and rebuild their read models before you start them.\
+              Rebuild their read models.
+              With --keep-sequences, EPREAD, EPSUB, EREAD and ESUB consumers silently skip new events.
+              Reset their checkpoints and rebuild their read models before you start them.\
             """;
 
     private static final String NEW_TARGET_ADVICE =
@@ -116,6 +125,14 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                     "Also restore events that were trimmed or expired after the backup, but apply"
                             + " the later erasures.")
     private boolean undoTrims;
+
+    @Option(
+            names = "--keep-sequences",
+            description =
+                    "Continue the partition sequences without a jump, for a planned move that loses"
+                        + " no event. By default, each partition skips at least 10^12 sequences, so"
+                        + " that consumers which have read later events get DIVERGED.")
+    private boolean keepsSequences;
 
     @Option(
             names = "--drill",
@@ -209,11 +226,12 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                         || backup != null
                         || skipLaterDeletions
                         || undoTrims
+                        || keepsSequences
                         || salvages)) {
             throw wrongUsage(
                     "--prepare always follows the newest base: pass --to-time, --backup,"
-                            + " --as-it-was, --undo-trims and --salvage only when you promote the"
-                            + " standby");
+                        + " --as-it-was, --undo-trims, --keep-sequences and --salvage only when you"
+                        + " promote the standby");
         }
         if (metricsFile != null && !prepares) {
             throw wrongUsage(
@@ -280,7 +298,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                 until,
                 skipLaterDeletions ? PostBackupDeletionPolicy.NONE : applied,
                 salvages,
-                settings);
+                keepsSequences ? settings.keepingSequences() : settings);
     }
 
     private int restore(
@@ -320,11 +338,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             }
             out.printf(
                     "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
-                    outcome.startId(),
-                    directory,
-                    manifest.events(),
-                    manifest.lengthBytes(),
-                    seconds);
+                    outcome.startId(), directory, result.events(), manifest.lengthBytes(), seconds);
             out.flush();
         }
         if (result.hasDeadlineRecords() && result.isPromotion()) {
@@ -344,7 +358,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
         }
         RootOwnershipWarning.print(directory, out);
         result.coldDirectory().ifPresent(cold -> RootOwnershipWarning.print(Path.of(cold), out));
-        out.println(CONSUMER_ADVICE);
+        out.println(keepsSequences ? KEPT_SEQUENCES_ADVICE : CONSUMER_ADVICE);
         out.flush();
         return exitCode;
     }
@@ -368,6 +382,7 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
                 (backup == null ? "" : " --backup " + ShellQuoting.of(backup))
                         + (toTime == null ? "" : " --to-time " + toTime),
                 (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
+                        + (keepsSequences ? " --keep-sequences" : "")
                         + (isDrill ? " --drill" : "")
                         + settingsOptions(),
                 salvages,

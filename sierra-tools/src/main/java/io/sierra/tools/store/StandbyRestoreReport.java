@@ -19,7 +19,7 @@ final class StandbyRestoreReport {
                 "prepared backup %s in %s: %,d events; %,d of %,d segments downloaded in %.1f s%n",
                 base.id(),
                 directory,
-                base.events(),
+                status.events(),
                 status.downloadedSegments(),
                 base.segments().size(),
                 seconds);

@@ -59,14 +59,19 @@ final class TextFramePrinter implements SegmentFramePrinter {
             case LOST, GONE ->
                     out.printf(
                             ", partition %d, log indexes %d to %d, term %d, sequences %d to %d,"
-                                    + " known versions %d, chain %08x, digest %08x%n",
+                                    + " %s, chain %08x, digest %08x%n",
                             frame.partitionId(),
                             frame.logIndex(),
                             frame.lastLogIndex(),
                             frame.term(),
                             frame.firstSequence(),
                             frame.endSequence() - 1,
-                            frame.lostVersions().stream().mapToInt(Versions::count).sum(),
+                            frame.isJump()
+                                    ? "jump of a restore"
+                                    : "known versions "
+                                            + frame.lostVersions().stream()
+                                                    .mapToInt(Versions::count)
+                                                    .sum(),
                             frame.chain(),
                             frame.digest());
             case DURABLE_END, FILLER, REPLICAS -> out.println();

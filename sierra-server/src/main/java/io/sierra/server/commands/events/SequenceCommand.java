@@ -10,8 +10,13 @@ import io.sierra.server.connection.ReadConsistency;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.SequenceJumps;
+import java.io.IOException;
 
-/** {@code EPSEQ <partition_id|partition_key>}: returns the last sequence of a partition. */
+/**
+ * {@code EPSEQ <partition_id|partition_key>}: returns the last sequence of a partition that is not
+ * in a jump.
+ */
 final class SequenceCommand implements ServerCommand {
     @Override
     public Request parse(ArgumentCursor words, CommandDispatcher client) {
@@ -32,8 +37,8 @@ final class SequenceCommand implements ServerCommand {
         }
 
         @Override
-        public boolean needsNoReader() {
-            return true;
+        public boolean needsNoReader(Node node) {
+            return node.reader().cachedJumps(partitionIn(node)) != null;
         }
 
         @Override
@@ -42,8 +47,9 @@ final class SequenceCommand implements ServerCommand {
         }
 
         @Override
-        public void answer(ReadContext context, RespWriter out) {
-            out.integerOrNull(context.watermark() - 1);
+        public void answer(ReadContext context, RespWriter out) throws IOException {
+            SequenceJumps jumps = context.reader().jumps(context.partitionId());
+            out.integerOrNull(jumps.skipBackward(context.watermark()) - 1);
         }
     }
 }

@@ -192,8 +192,15 @@ final class FeedMerger {
                 : null;
     }
 
-    private void open(FeedToken start, long[] ends, PrefetchedPage prepared) throws IOException {
+    private void open(FeedToken start, long[] watermarks, PrefetchedPage prepared)
+            throws IOException {
         long[] next = start.next();
+        long[] ends = watermarks.clone();
+        for (int id = 0; id < next.length; id++) {
+            if (next[id] < ends[id]) { // a partition that ends with a jump may need no read
+                ends[id] = reader.jumps(id).skipBackward(ends[id]);
+            }
+        }
         int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
         reader.prefetch(
                 IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),

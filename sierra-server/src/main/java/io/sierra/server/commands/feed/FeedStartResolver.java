@@ -8,11 +8,13 @@ import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.DivergenceErrors;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.segment.SequenceJump;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.List;
@@ -80,6 +82,9 @@ final class FeedStartResolver {
         if (ahead.length > 0) {
             return catchUp(ahead, reader, mayWait, resume);
         }
+        for (int id = resolved; id < token.partitionCount(); id++) {
+            requireNoDiscardedEvents(reader, id, reader.watermark(id));
+        }
         FeedEventHeader.prefetchHashes(
                 reader, token.next(), unresolved().filter(this::needsVerification));
         for (; resolved < token.partitionCount(); resolved++) {
@@ -89,7 +94,8 @@ final class FeedStartResolver {
     }
 
     /** Asks the leaders, because the token may come from a node that is ahead of this one. */
-    private Outcome catchUp(int[] ahead, EventReader reader, boolean mayWait, Runnable resume) {
+    private Outcome catchUp(int[] ahead, EventReader reader, boolean mayWait, Runnable resume)
+            throws IOException {
         CompletableFuture<@Nullable Failure> request = leaderEnds;
         if (request == null) {
             leaderEnds = node.readBarrier(ahead);
@@ -110,6 +116,7 @@ final class FeedStartResolver {
         // The answers may have raised the watermarks after the caller compared them.
         for (int id : ahead) {
             long end = reader.watermark(id);
+            requireNoDiscardedEvents(reader, id, end);
             if (token.next()[id] > end) {
                 throw diverged(
                         "the token has passed %d events of partition %d, which has only %d"
@@ -117,6 +124,15 @@ final class FeedStartResolver {
             }
         }
         return Outcome.UNFINISHED;
+    }
+
+    private void requireNoDiscardedEvents(EventReader reader, int partitionId, long end)
+            throws IOException {
+        long position = token.next()[partitionId];
+        SequenceJump jump = reader.jumps(partitionId).divergenceAt(position, end);
+        if (jump != null) {
+            throw new RefusedException(DivergenceErrors.ofToken(partitionId, jump, position));
+        }
     }
 
     private IntStream unresolved() {
@@ -156,7 +172,7 @@ final class FeedStartResolver {
             long position =
                     switch (arguments.from()) {
                         case Start.At(long sequence) -> sequence;
-                        case Start.Latest _ -> ends[resolved];
+                        case Start.Latest _ -> reader.jumps(resolved).skipBackward(ends[resolved]);
                         case Start.AtTime(long millis) ->
                                 searchStep(reader, searchRange(millis), ends[resolved]);
                     };
@@ -195,7 +211,7 @@ final class FeedStartResolver {
             return found[0];
         }
         if (next == ScanRange.NO_MORE) {
-            return end;
+            return reader.jumps(resolved).skipBackward(end);
         }
         searchFrom = next;
         return ScanRange.NO_MORE;

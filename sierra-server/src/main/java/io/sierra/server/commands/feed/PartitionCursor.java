@@ -9,6 +9,7 @@ import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -67,6 +68,8 @@ final class PartitionCursor implements FilteringEventVisitor {
     // What the read has passed since the last event in the buffer.
     private SequenceGapTracker.@Nullable Range gaps;
     private boolean hasSkipped;
+
+    private SequenceJumps jumps = SequenceJumps.NONE;
 
     /** The first sequence that has not been read into the buffer. */
     private long unread;
@@ -176,6 +179,7 @@ final class PartitionCursor implements FilteringEventVisitor {
     }
 
     private void read(long count) throws IOException {
+        jumps = reader.jumps(partitionId);
         batchBytes = 0;
         long limit =
                 reader.isPrefetched(partitionId, unread)
@@ -306,11 +310,13 @@ final class PartitionCursor implements FilteringEventVisitor {
         return true;
     }
 
+    /** A jump is no gap, because it hides no event. */
     private void addGapBefore(long sequence) {
-        if (sequence > unread) {
-            gaps =
-                    SequenceGapTracker.Range.join(
-                            gaps, new SequenceGapTracker.Range(unread, sequence));
+        if (sequence > unread && jumps.countBefore(sequence) > jumps.countBefore(unread)) {
+            SequenceGapTracker.Range gap =
+                    new SequenceGapTracker.Range(
+                            jumps.skipForward(unread), jumps.skipBackward(sequence));
+            gaps = SequenceGapTracker.Range.join(gaps, gap);
         }
     }
 

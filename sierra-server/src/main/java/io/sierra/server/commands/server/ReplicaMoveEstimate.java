@@ -4,6 +4,7 @@ import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Partition;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.SequenceJumps;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,17 +42,19 @@ record ReplicaMoveEstimate(int replicas, long bytes) {
 
     private static long sizeOf(int partitionId, EventReader reader) throws IOException {
         long watermark = reader.watermark(partitionId);
-        long stride = Math.max(EVENTS_PER_SAMPLE, Math.ceilDiv(watermark, SAMPLES));
+        SequenceJumps jumps = reader.jumps(partitionId);
+        long events = jumps.countBefore(watermark);
+        long stride = Math.max(EVENTS_PER_SAMPLE, Math.ceilDiv(events, SAMPLES));
         long total = 0;
-        for (long first = 0; first < watermark; first += stride) {
-            long length = Math.min(stride, watermark - first);
+        for (long first = 0; first < events; first += stride) {
+            long length = Math.min(stride, events - first);
             long sampled = Math.min(length, EVENTS_PER_SAMPLE);
             long[] bytes = {0};
             var _ =
                     reader.scanPartition(
                             partitionId,
-                            first,
-                            first + sampled - 1,
+                            jumps.sequenceAt(first),
+                            jumps.sequenceAt(first + sampled - 1),
                             sampled,
                             watermark,
                             event -> {

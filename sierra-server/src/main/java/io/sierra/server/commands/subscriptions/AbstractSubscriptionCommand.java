@@ -17,11 +17,12 @@ abstract class AbstractSubscriptionCommand implements ServerCommand.NonTransacti
     /** Returns a request that also runs an action, once the given request has been accepted. */
     static Request.Follow then(Request.Follow request, Runnable action) {
         return Request.Follow.ofConsumer(
-                request.streams(),
-                request.latest(),
-                () -> {
-                    request.begin().run();
-                    action.run();
-                });
+                        request.streams(),
+                        request.latest(),
+                        () -> {
+                            request.begin().run();
+                            action.run();
+                        })
+                .resumingAt(request.positions());
     }
 }

@@ -28,14 +28,16 @@ final class ChannelsCommand implements ServerCommand.NonTransactional {
         return switch (words.command()) {
             case "subscribe" ->
                     Request.Follow.ofConsumer(
-                            List.of(),
-                            () -> channels.latestOfChannels(request),
-                            () -> channels.subscribe(request));
+                                    List.of(),
+                                    () -> channels.latestOfChannels(request),
+                                    () -> channels.subscribe(request))
+                            .resumingAt(() -> channels.positionsOfChannels(request));
             case "psubscribe" ->
                     Request.Follow.ofConsumer(
-                            List.of(),
-                            () -> channels.latestOfPatterns(request),
-                            () -> channels.subscribeByPattern(request));
+                                    List.of(),
+                                    () -> channels.latestOfPatterns(request),
+                                    () -> channels.subscribeByPattern(request))
+                            .resumingAt(() -> channels.positionsOfPatterns(request));
             case "unsubscribe" -> new Request.Now(() -> channels.unsubscribe(request));
             default -> new Request.Now(() -> channels.unsubscribeByPattern(request));
         };

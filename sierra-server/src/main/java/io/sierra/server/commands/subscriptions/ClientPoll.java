@@ -16,6 +16,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ClientCommandState;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.LongPollReply;
+import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
@@ -100,9 +101,10 @@ public final class ClientPoll implements ClientCommandState {
                         ? starts.stream().map(StreamStart::streamId).toList()
                         : List.of();
         return Request.Follow.ofConsumer(
-                streams,
-                () -> client.node().subscriptions().latestOf(command),
-                () -> of(client).begin(command, filter, text, fields, skipper));
+                        streams,
+                        () -> client.node().subscriptions().latestOf(command),
+                        () -> of(client).begin(command, filter, text, fields, skipper))
+                .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
     }
 
     /**

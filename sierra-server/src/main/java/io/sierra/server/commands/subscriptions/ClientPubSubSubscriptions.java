@@ -5,6 +5,7 @@ import io.sierra.server.commands.ClientCommandState;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.subscriptions.SubscribedChannelSet.ChannelSubscription;
 import io.sierra.server.connection.ClientPermissions;
+import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespVersion;
@@ -110,6 +111,31 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                                         instanceof ResolvedPubSubChannel.Events events
                                 ? client.node().subscriptions().latestOf(events.command())
                                 : IntStream.empty());
+    }
+
+    /** Returns the positions at which SUBSCRIBE resumes. */
+    List<ConsumerPosition> positionsOfChannels(Arguments request) {
+        return positionsOf(request, this::resolveChannel);
+    }
+
+    /** Returns the positions at which PSUBSCRIBE resumes. */
+    List<ConsumerPosition> positionsOfPatterns(Arguments request) {
+        return positionsOf(request, this::resolvePattern);
+    }
+
+    /** Omits the streams that the client may not read, whose versions an error would reveal. */
+    private List<ConsumerPosition> positionsOf(
+            Arguments request, Function<byte[], ResolvedPubSubChannel> targets) {
+        List<ConsumerPosition> positions = new ArrayList<>();
+        for (int i = 1; i < request.count(); i++) {
+            if (targets.apply(request.bytes(i)) instanceof ResolvedPubSubChannel.Events events
+                    && ClientSubscriptionManager.streamsOf(events.command()).stream()
+                            .allMatch(client.access()::sees)) {
+                positions.addAll(
+                        ConsumerPosition.of(events.command(), client.node().partitioning()));
+            }
+        }
+        return positions;
     }
 
     private ResolvedPubSubChannel resolveChannel(byte[] name) {

@@ -14,6 +14,7 @@ import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.commands.push.DefaultPushFormat;
 import io.sierra.server.commands.push.PushFormat;
+import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
@@ -86,9 +87,10 @@ public final class ClientSubscriptionManager implements ClientCommandState {
 
     static Request.Follow request(Subscribe command, CommandDispatcher client) {
         return Request.Follow.ofConsumer(
-                streamsOf(command),
-                () -> client.node().subscriptions().latestOf(command),
-                () -> of(client).subscribe(command));
+                        streamsOf(command),
+                        () -> client.node().subscriptions().latestOf(command),
+                        () -> of(client).subscribe(command))
+                .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
     }
 
     static Request.Follow request(

@@ -1,0 +1,121 @@
+package io.sierra.backup.restore;
+
+import io.sierra.backup.BackupManifest;
+import io.sierra.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.SegmentCheckpoint.Position;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SequenceJump;
+import io.sierra.storage.segment.ValidFrameFinder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Appends a {@link SequenceJump} to each partition of a restored store, in the last segment of its
+ * bucket. Like the end of an accepted loss, the frames may exceed the segment size.
+ *
+ * @param age the time since the recovery point
+ */
+record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) {
+    private static final SecureRandom DIGESTS = new SecureRandom();
+
+    /**
+     * Appends the jumps of a bucket. Omits a partition whose end is lost to corruption, which stays
+     * offline until a repair skips the sequences that it may have had.
+     */
+    void appendTo(SegmentCopy last) throws IOException {
+        SegmentId segment = manifest.idOf(last);
+        if (!device.exists(segment.dataFile())) {
+            return;
+        }
+        List<LostEntries> jumps = endsIn(last).stream().map(this::jumpAfter).toList();
+        if (jumps.isEmpty()) {
+            return;
+        }
+        try (DeviceFile file = device.open(segment.dataFile())) {
+            SegmentHeader header = SegmentHeader.read(file, segment);
+            long sequences = jumps.stream().mapToLong(LostEntries::numbers).sum();
+            ByteBuffer frames = encode(jumps, segment, last.lengthBytes());
+            long end = last.lengthBytes() + frames.remaining();
+            file.write(header.withJumps(sequences).encode(), 0);
+            file.write(frames, last.lengthBytes());
+            file.setSize(end + FrameEncoder.lengthOfEmpty()); // see RestoredOpenSegment.pad
+            file.sync();
+        } catch (CorruptSegmentException _) {
+            // Without its header, all partitions of the bucket are offline.
+        }
+    }
+
+    private List<Position> endsIn(SegmentCopy last) throws IOException {
+        SegmentId segment = manifest.idOf(last);
+        List<Integer> ids = manifest.store().partitioning().partitionsOf(last.bucketId());
+        LogWalk logs = new LogWalk(ids, new LogWalk.Listener() {});
+        try (FrameWalk frames =
+                FrameWalk.upTo(
+                        new ValidFrameFinder(segment, device.openForReading(segment.dataFile())),
+                        last.lengthBytes())) {
+            logs.read(frames);
+            if (frames.hasLostItsEnd()) {
+                return List.of();
+            }
+        }
+        List<Position> ends = new ArrayList<>();
+        for (int id : ids) {
+            if (logs.isWhole(id)) {
+                ends.add(logs.positionOf(id));
+            }
+        }
+        return ends;
+    }
+
+    private LostEntries jumpAfter(Position end) {
+        SequenceJump jump = SequenceJump.after(end.nextSequence(), age);
+        long logIndex = end.lastLogIndex() + 1;
+        // A digest that equals the chain would mark the end as guessed.
+        int digest = end.digest() ^ DIGESTS.nextInt(1, Integer.MAX_VALUE);
+        return new LostEntries(
+                end.partitionId(),
+                logIndex,
+                logIndex,
+                Math.max(end.lastTerm(), BucketStore.ALONE_TERM),
+                jump.firstSequence(),
+                jump.endSequence(),
+                end.digest(),
+                digest,
+                List.of(jump.marker(end.partitionId())));
+    }
+
+    /** The frames commit themselves, and a last frame proves that they were durable. */
+    private static ByteBuffer encode(List<LostEntries> jumps, SegmentId segment, long start) {
+        long lengthBytes =
+                jumps.stream().mapToLong(LostEntries::lengthBytes).sum()
+                        + FrameEncoder.lengthOfEmpty();
+        ByteBuffer frames =
+                ByteBuffer.allocate(Math.toIntExact(lengthBytes)).order(ByteOrder.LITTLE_ENDIAN);
+        FrameEncoder encoder = new FrameEncoder();
+        for (LostEntries jump : jumps) {
+            long offset = start + frames.position();
+            FrameStamp stamp = new FrameStamp(segment, offset, offset, jump.endSequence());
+            encoder.encodeHole(FrameKind.LOST, frames, stamp, jump, (int) jump.lengthBytes());
+        }
+        long offset = start + frames.position();
+        encoder.encodeDurableEnd(
+                frames, new FrameStamp(segment, offset, offset, /* watermark= */ 0));
+        return frames.flip();
+    }
+}

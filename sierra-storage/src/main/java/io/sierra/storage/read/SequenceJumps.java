@@ -1,0 +1,96 @@
+package io.sierra.storage.read;
+
+import io.sierra.storage.segment.LostEventRange;
+import io.sierra.storage.segment.SequenceJump;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jumps of one partition, and the arithmetic that omits them. A <i>position</i> is the next
+ * sequence to read, or an exclusive end.
+ *
+ * @param all in ascending order
+ */
+public record SequenceJumps(List<SequenceJump> all) {
+    public static final SequenceJumps NONE = new SequenceJumps(List.of());
+
+    public SequenceJumps {
+        all = List.copyOf(all);
+    }
+
+    /** Looks up the LOST frame at a sequence; see {@link EventReader#lostRange}. */
+    interface Probe {
+        @Nullable LostEventRange at(long sequence) throws IOException;
+    }
+
+    /** Finds the jumps below a watermark. One probe per shortest length meets every jump. */
+    static SequenceJumps find(long watermark, Probe probe) throws IOException {
+        List<SequenceJump> found = new ArrayList<>();
+        long sequence = SequenceJump.MIN_LENGTH - 1;
+        while (sequence < watermark) {
+            LostEventRange range = probe.at(sequence);
+            if (range != null && range.isJump()) {
+                found.add(new SequenceJump(range.firstSequence(), range.endSequence()));
+            }
+            sequence = range == null ? sequence : range.endSequence() - 1;
+            sequence += SequenceJump.MIN_LENGTH;
+        }
+        return new SequenceJumps(found);
+    }
+
+    public boolean isEmpty() {
+        return all.isEmpty();
+    }
+
+    /**
+     * Returns the jump that proves that a consumer has read events which a restore has discarded,
+     * or null. That is the jump around the position, or the last jump if the position is beyond the
+     * end. A consumer at the start of a jump has read only restored events.
+     *
+     * @param end the partition's end; must be current if the position exceeds it
+     */
+    public @Nullable SequenceJump divergenceAt(long position, long end) {
+        if (position > end) {
+            return all.isEmpty() ? null : all.getLast();
+        }
+        for (SequenceJump jump : all) {
+            if (jump.firstSequence() < position && position < jump.endSequence()) {
+                return jump;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the number of sequences before a position that are not in a jump. */
+    public long countBefore(long position) {
+        long count = position;
+        for (SequenceJump jump : all) {
+            count -= Math.clamp(position - jump.firstSequence(), 0, jump.length());
+        }
+        return count;
+    }
+
+    /** Returns the sequence outside the jumps for which {@link #countBefore} has this result. */
+    public long sequenceAt(long count) {
+        long sequence = count;
+        for (SequenceJump jump : all) {
+            if (jump.firstSequence() <= sequence) {
+                sequence += jump.length();
+            }
+        }
+        return sequence;
+    }
+
+    /** Moves a position back over the jumps that directly precede it. */
+    public long skipBackward(long position) {
+        long count = countBefore(position);
+        return count == 0 ? 0 : sequenceAt(count - 1) + 1;
+    }
+
+    /** Moves a position forward over the jumps that directly follow it. */
+    public long skipForward(long position) {
+        return sequenceAt(countBefore(position));
+    }
+}
