@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 
+import restored_cluster
 import standby
 from local_cluster import LocalCluster, wait_until
 from scale_out import absolute, append, report
@@ -141,6 +142,7 @@ SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
     "three-nodes": lambda options: latency(options, 3),
     "restore": restore,
     "standby": standby.measure,
+    "cluster": restored_cluster.measure,
 }
 
 
@@ -158,7 +160,7 @@ def main() -> None:
     parser.add_argument("--standby-events", type=int, default=20_000_000, help="events of the larger standby")
     parser.add_argument("--s3-target", help="an empty s3://BUCKET/PREFIX for the standby section; default: a directory")
     options = parser.parse_args()
-    if not LOAD_JAR.exists() and options.only != ["standby"]:
+    if not LOAD_JAR.exists() and not set(options.only or SECTIONS) <= {"standby", "cluster"}:
         run(ROOT / "mvnw", "-q", "-f", ROOT / "pom.xml", "-Dquick", "-pl", "sierra-bench", "-am", "package")
     for name in options.only or SECTIONS:
         SECTIONS[name](options)

@@ -3,7 +3,7 @@
 import argparse
 import time
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 
 from local_cluster import LocalCluster, wait_until
@@ -62,6 +62,19 @@ class Region:
         self.append(round(megabytes * MEGABYTE / self.prepare()) - 1)
         return self.back_up()
 
+    def grow(self, events: int) -> Iterator[None]:
+        """Yields with a tenth of the events, and with about all, each time right after a fold."""
+        small = events // 10 // BATCH_EVENTS
+        self.append(small)
+        self.fold()
+        megabytes_per_batch = self.stored_megabytes() / small
+        yield
+        # Adds whole segments to each bucket, so that the open segments are as full as before.
+        batches_per_round = 2 * 256 * 2**20 / MEGABYTE / megabytes_per_batch
+        self.append(small + round(round(9 * small / batches_per_round) * batches_per_round) - self.batches)
+        self.fold()
+        yield
+
     def open_megabytes(self) -> float:
         buckets = self.standby.glob("buckets/*")
         return sum(max(bucket.glob("segments/*/data.evts")).stat().st_size for bucket in buckets) / MEGABYTE
@@ -97,6 +110,7 @@ def recover(region: Region, flags: list[str], *, promotes: bool, awaits_catalog:
         await_success(lambda: restored.call(0, ["EAPPEND", "first", "Appended"]))
         seconds["first append"] = time.monotonic() - started
         if awaits_catalog:
+            restored.call(0, ["ERESTORE", "DEADLINES"])
             await_success(lambda: "Expired" in restored.call(0, ["ESCAN", "unpaid", "-", "+"]))
             seconds["oldest deadline"] = time.monotonic() - started
             await_success(lambda: restored.call(0, ["ECOUNT"]))
@@ -140,19 +154,10 @@ def measure(options: argparse.Namespace) -> None:
         region = Region(source, options.s3_target or str(source.directory / "target"))
         source.start([0], 1)
         source.call(0, ["EAPPEND", "unpaid", "Placed"], ["ELATER", "+1s", "unpaid", "Expired"])
-        small = options.standby_events // 10 // BATCH_EVENTS
-        region.append(small)
-        region.fold()
-        megabytes_per_batch = region.stored_megabytes() / small
-        region.add_deltas(50)
-        compare(region, "plain", options)
-
-        # Adds whole segments to each bucket, so that the open segments are as full as before.
-        batches_per_round = 2 * 256 * 2**20 / MEGABYTE / megabytes_per_batch
-        region.append(small + round(round(9 * small / batches_per_round) * batches_per_round) - region.batches)
-        region.fold()
-        point = region.add_deltas(50)
-        compare(region, "plain", options)
+        point = ""
+        for _ in region.grow(options.standby_events):
+            point = region.add_deltas(50)
+            compare(region, "plain", options)
 
         # The oldest and the newest segment have events of this stream.
         source.call(0, ["EAPPEND", "order-00000-000", "Returned"], ["EERASE", "order-00000-000", "-", "+"])

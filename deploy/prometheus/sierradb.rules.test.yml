@@ -156,6 +156,26 @@ tests:
           - {labels: '{instance="down"}', value: 1}
           - {labels: '{instance="new-job"}', value: 1}
 
+  - name: the states after a restore and a takeover
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_restore_awaits_replicas{instance="brief"}', values: "1x5 0x70"}
+      - {series: 'sierradb_restore_awaits_replicas{instance="new"}', values: "1x75"}
+      - {series: 'sierradb_restore_holds_deadlines{instance="brief"}', values: "1x30 0x45"}
+      - {series: 'sierradb_restore_holds_deadlines{instance="new"}', values: "1x75"}
+      - {series: 'sierradb_sealed{instance="new"}', values: "0x75"}
+      - {series: 'sierradb_sealed{instance="old"}', values: "0x5 1x70"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~"SierraDB(Restore.*|Sealed)"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", alertname=~"SierraDB(Restore.*|Sealed)"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="SierraDBRestoreAwaitsReplicas", instance="new"}', value: 1}
+          - {labels: '{alertname="SierraDBRestoreHoldsDeadlines", instance="new"}', value: 1}
+          - {labels: '{alertname="SierraDBSealed", instance="old"}', value: 1}
+
   - name: a standby follows a target that receives no backups
     interval: 1m
     input_series:

@@ -265,6 +265,29 @@ groups:
           summary: "A standby has not been updated for over an hour"
           description: "A promotion would take longer, and erased data stays in the standby. Check the output of `sierradb restore --prepare`."
 
+      - alert: SierraDBRestoreAwaitsReplicas
+        expr: sierradb_restore_awaits_replicas == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The restored cluster of {{ $labels.instance }} rejects appends for lack of replicas"
+          description: "Start the other nodes, and watch `sierradb cluster status`. `ERESTORE ONECOPY` accepts appends with a single copy."
+
+      - alert: SierraDBRestoreHoldsDeadlines
+        expr: sierradb_restore_holds_deadlines == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The restored store of {{ $labels.instance }} holds its deadlines"
+          description: "Repeat the lost appends that cancel deadlines, and then run `ERESTORE DEADLINES`."
+
+      - alert: SierraDBSealed
+        expr: sierradb_sealed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects appends, because a restored store has taken over its backup"
+          description: "Point the applications at the new store. If the takeover was a mistake, run `ERESTORE UNSEAL`, and take the backup target back."
+
       - alert: SierraDBStandbyRecoveryPointOld
         expr: sierradb_standby_last_success_timestamp_seconds - sierradb_standby_recovery_point_timestamp_seconds > 26 * 3600
         labels: {severity: warning}

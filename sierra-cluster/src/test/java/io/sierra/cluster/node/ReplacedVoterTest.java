@@ -1,6 +1,5 @@
 package io.sierra.cluster.node;
 
-import static io.sierra.cluster.node.SimulatedSite.MILLI;
 import static io.sierra.cluster.node.SimulatedSite.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +9,6 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -51,7 +49,7 @@ final class ReplacedVoterTest {
         for (SimulatedMachine machine : machines) {
             machine.start();
         }
-        await(() -> machines.stream().allMatch(ReplacedVoterTest::showsAllVoters));
+        site.passUntil(() -> machines.stream().allMatch(ReplacedVoterTest::showsAllVoters));
         site.pass(site.random().nextLong(SECOND));
     }
 
@@ -63,7 +61,7 @@ final class ReplacedVoterTest {
     @Test
     void newDisk_thatShowsAllVoters_isPartOfTheQuorum() throws IOException {
         replaceDisk();
-        await(() -> showsAllVoters(replaced));
+        site.passUntil(() -> showsAllVoters(replaced));
 
         founder.kill();
 
@@ -74,7 +72,7 @@ final class ReplacedVoterTest {
     void newDisk_staysVoter_underLeaderThatKnowsOnlyTheOldDisk() throws IOException {
         replaced.unreachable = survivor;
         replaceDisk();
-        await(() -> showsAllVoters(replaced));
+        site.passUntil(() -> showsAllVoters(replaced));
 
         founder.restart();
         site.pass(2 * SETTLE);
@@ -97,13 +95,5 @@ final class ReplacedVoterTest {
     private static boolean showsAllVoters(SimulatedMachine machine) {
         return machine.node().writers.clusterStatus().partitions().stream()
                 .allMatch(partition -> partition.voters().size() == NODES);
-    }
-
-    private void await(BooleanSupplier condition) {
-        long deadline = site.time().now() + 120 * SECOND;
-        while (!condition.getAsBoolean()) {
-            assertThat(site.time().now()).as("the virtual time").isLessThan(deadline);
-            site.pass(5 * MILLI);
-        }
     }
 }

@@ -22,6 +22,7 @@ import io.sierra.storage.concurrent.FailFastThreadGroup;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreStateFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -224,6 +225,10 @@ final class SimulatedClusterNode {
         }
         wake();
         return result;
+    }
+
+    RestoreStateFile restoreState() {
+        return store.store().engine().restoreState();
     }
 
     /** Releases the resources of a process whose machine has lost power. */

@@ -1,5 +1,7 @@
 package io.sierra.cluster.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.sierra.cluster.sim.VirtualTimeScheduler;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.Partitioning;
@@ -18,6 +20,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -96,6 +99,15 @@ record SimulatedSite(
 
     void pass(long duration) {
         time.pass(duration, () -> {});
+    }
+
+    /** Fails if the condition does not hold within two minutes of virtual time. */
+    void passUntil(BooleanSupplier condition) {
+        long deadline = time().now() + 120 * SECOND;
+        while (!condition.getAsBoolean()) {
+            assertThat(time().now()).as("the virtual time").isLessThan(deadline);
+            pass(5 * MILLI);
+        }
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path

@@ -69,6 +69,7 @@ final class StoreInfoSections {
         out.field("retention_enabled", node.features().contains(FormatFeatures.EXPIRED) ? 1 : 0);
         SegmentAges ages = node.ages();
         out.field("retention_clock_jump_ms", ages == null ? 0 : ages.watch().jumpMillis());
+        RestoreStatus.write(out, node.restoreState());
         compression(out, node.compressionStatus());
         archive(out, node.archiveStatus());
         rebuild(out, status.rebuild());

@@ -145,7 +145,7 @@ final class PlantedSecretTest {
     private static final String WITHOUT_CONTENTS =
             """
             acl asking auth cluster command config dbsize echeck ecount eerase epseq erecover
-            eresize eretain eslife estreams esver etrim eunsub exists get keys module
+            eresize erestore eretain eslife estreams esver etrim eunsub exists get keys module
             psubscribe pubsub punsubscribe quit readonly readwrite reset role scan select subscribe
             time ttl type unsubscribe unwatch wait watch xack xlen xnack xtrim
             """;

@@ -68,6 +68,12 @@ final class MetricsPageTest {
                             Any scrub finding means [corruption](../operate/corruption.md).
                             """),
                     new Section(
+                            "After a restore",
+                            "restore_|sealed",
+                            """
+                            [ERESTORE](commands/erestore.md) shows and ends these states.
+                            """),
+                    new Section(
                             "Standby",
                             "standby_",
                             """

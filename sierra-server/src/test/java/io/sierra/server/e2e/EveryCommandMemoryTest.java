@@ -75,6 +75,7 @@ final class EveryCommandMemoryTest {
                     "echeck",
                     "erecover",
                     "eresize",
+                    "erestore",
                     "eunsub",
                     "exec",
                     "get",

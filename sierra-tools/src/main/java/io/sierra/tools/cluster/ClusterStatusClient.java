@@ -12,12 +12,14 @@ import io.sierra.server.info.ReplicaCopyStatus;
 import io.sierra.server.info.ReplicaInventoryFields;
 import io.sierra.server.info.ReplicaProblems;
 import io.sierra.server.info.RestartReadiness;
+import io.sierra.server.info.RestoreStatus;
 import io.sierra.tools.remote.RemoteServer;
 import io.sierra.tools.remote.ServerQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,8 @@ final class ClusterStatusClient {
     private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
     private final Map<Integer, ReplicaCopyStatus> copies = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
+
+    private final Map<Integer, List<RestoreStatus>> restoreStates = new HashMap<>();
     private final Map<Integer, String> rejections = new TreeMap<>();
 
     /** Nodes that responded to their last request, with a status or with an error. */
@@ -188,6 +192,11 @@ final class ClusterStatusClient {
         return clockJumps;
     }
 
+    /** Returns the states that a node reported last; a single server counts as node 0. */
+    List<RestoreStatus> restoreStatesOf(int node) {
+        return restoreStates.getOrDefault(node, List.of());
+    }
+
     private Optional<RemoteServer> serverOf(Member member) {
         NodeContactAddress contact = contactOf(member);
         if (!contact.obstacle().isEmpty()) {
@@ -205,6 +214,8 @@ final class ClusterStatusClient {
         try {
             Optional<ClusterStatus> status = ClusterInfoSection.parse(info);
             status.ifPresent(found -> recordReply(found, node, info));
+            restoreStates.put(
+                    status.map(ClusterStatus::nodeIndex).orElse(0), RestoreStatus.in(info));
             Matcher jump = CLOCK_JUMP.matcher(info);
             clockJumps.compute(
                     status.map(ClusterStatus::nodeIndex).orElse(0),

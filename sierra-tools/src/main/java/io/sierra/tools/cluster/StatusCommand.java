@@ -12,6 +12,7 @@ import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.QuorumReport;
 import io.sierra.server.info.ReplicationLag;
 import io.sierra.server.info.RestartReadiness;
+import io.sierra.server.info.RestoreStatus;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.remote.AbstractRemoteCommand;
 import java.io.IOException;
@@ -109,6 +110,7 @@ final class StatusCommand extends AbstractRemoteCommand {
                     .values()
                     .forEach(
                             millis -> warnings.println(ClockJumpWarning.of("this server", millis)));
+            client.restoreStatesOf(0).forEach(state -> warnings.println(state.advice()));
             warnings.flush();
             return 0;
         }
@@ -155,6 +157,7 @@ final class StatusCommand extends AbstractRemoteCommand {
         NodeReplacementPlanner planner =
                 new NodeReplacementPlanner(client.replicasOf(statuses), statuses);
         boolean hasPlan = !planner.candidates().isEmpty();
+        List<RestoreStatus> restoreStates = client.restoreStatesOf(statuses.getFirst().nodeIndex());
         new StatusReport(
                         client.quorumsOf(statuses.getFirst()),
                         statuses,
@@ -163,9 +166,14 @@ final class StatusCommand extends AbstractRemoteCommand {
                         client.zonesOf(statuses.getFirst()),
                         client::contactOf,
                         nowMillis)
-                .print(client.problems(), hasPlan, out());
+                .print(
+                        client.problems(),
+                        hasPlan,
+                        restoreStates.contains(RestoreStatus.AWAITS_REPLICAS),
+                        out());
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
+        restoreStates.forEach(state -> out().printf("%n%s%n", state.advice()));
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockJumpWarning.of("node " + node, millis)));
@@ -341,6 +349,12 @@ final class StatusCommand extends AbstractRemoteCommand {
         if (!client.problems().all().isEmpty()) {
             report.set("replicaProblems", mapper.valueToTree(client.problems().all()));
         }
+        report.set(
+                "restore",
+                mapper.valueToTree(
+                        client.restoreStatesOf(statuses.getFirst().nodeIndex()).stream()
+                                .map(RestoreStatus::field)
+                                .toList()));
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));

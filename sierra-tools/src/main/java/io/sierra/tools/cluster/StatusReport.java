@@ -66,8 +66,13 @@ final class StatusReport {
         this.nowMillis = nowMillis;
     }
 
-    /** Prints the report. If {@code hasPlan}, a {@link NodeReplacementReport} gives all advice. */
-    void print(ReplicaProblems problems, boolean hasPlan, PrintWriter out) {
+    /**
+     * Prints the report.
+     *
+     * @param hasPlan true if a {@link NodeReplacementReport} gives all advice
+     * @param awaitsReplicas true if partitions with a single copy reject appends after a restore
+     */
+    void print(ReplicaProblems problems, boolean hasPlan, boolean awaitsReplicas, PrintWriter out) {
         out.println(summary());
         printMoves(out);
         printVersions(out);
@@ -87,9 +92,9 @@ final class StatusReport {
         long single = health.withFewCopies().stream().filter(it -> it.voters().size() == 1).count();
         if (single > 0) {
             out.printf(
-                    "  %d of these acknowledge appends with a single copy until other nodes have"
-                            + " caught up%n",
-                    single);
+                    "  %d of these %s until other nodes have caught up%n",
+                    single,
+                    awaitsReplicas ? "reject appends" : "acknowledge appends with a single copy");
         }
         list(
                 "leader keeps changing",

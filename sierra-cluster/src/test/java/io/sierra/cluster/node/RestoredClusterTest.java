@@ -1,0 +1,173 @@
+package io.sierra.cluster.node;
+
+import static io.sierra.cluster.node.SimulatedSite.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.RestoreState;
+import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.RandomTestSeeds;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.random.RandomGeneratorFactory;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Starts a cluster whose node 0 was restored, in virtual time (rule M9). */
+@IntegrationTest
+@ParameterizedClass
+@MethodSource("seeds")
+final class RestoredClusterTest {
+    private final SimulatedSite site;
+    private List<SimulatedMachine> machines = List.of();
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(0, 2);
+    }
+
+    RestoredClusterTest(long seed) {
+        site =
+                new SimulatedSite(
+                        RandomGeneratorFactory.of("L64X128MixRandom").create(seed),
+                        SimulationTrace.off());
+    }
+
+    @AfterEach
+    void killMachines() {
+        machines.forEach(SimulatedMachine::kill);
+    }
+
+    private SimulatedMachine restore(int nodeCount) throws IOException {
+        machines = IntStream.range(0, nodeCount).mapToObj(i -> site.add(i, nodeCount, 0)).toList();
+        SimulatedMachine restored = machines.getFirst();
+        restored.storeEvent();
+        MemoryDevice disk = restored.snapshot();
+        RestoreState state =
+                RestoreState.of(new RestoreOrigin(2, 1, null), /* holdsDeadlines= */ true);
+        new RestoreStateFile(disk).update(_ -> state);
+        var _ = restored.swapDisk(disk);
+        restored.start();
+        return restored;
+    }
+
+    @Test
+    void nodeAlone_rejectsAppends_alsoAfterARestart() throws IOException {
+        SimulatedMachine restored = restore(3);
+
+        for (int start = 0; start < 2; start++) {
+            site.pass(10 * SECOND);
+            assertThat(append(restored, 0))
+                    .isEqualTo(new AppendResult.Refused(new Failure.AwaitingReplicas(0)));
+            assertThat(restored.node().writers.connectivity().hearsMajority()).isTrue();
+            restored.restart();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 2", "3, 2", "3, 3", "5, 3"})
+    void majorityOfTheNodes_acknowledgesOnlyWithTwoCopies(int nodeCount, int started)
+            throws IOException {
+        SimulatedMachine restored = restore(nodeCount);
+        site.pass(site.random().nextLong(3 * SECOND));
+        for (SimulatedMachine machine : machines.subList(1, started)) {
+            machine.start();
+        }
+
+        for (int id = 0; id < site.partitioning().partitionCount(); id++) {
+            int partitionId = id;
+            site.passUntil(() -> isAcknowledgedWithTwoCopies(restored, partitionId));
+        }
+
+        site.passUntil(() ->
+                machines.subList(0, started).stream().allMatch(RestoredClusterTest::hasEndedWait));
+    }
+
+    @Test
+    void oneCopy_letsTheNodeAppendAlone_andTheNextNodeStillGetsReplicas() throws IOException {
+        SimulatedMachine restored = restore(3);
+        site.pass(5 * SECOND);
+
+        restored.node().restoreState().update(RestoreState::acceptingAnyCopies);
+
+        assertThat(append(restored, 0)).isInstanceOf(AppendResult.Appended.class);
+        machines.get(1).start();
+        site.passUntil(() ->
+                restored.node().writers.clusterStatus().partitions().stream()
+                        .allMatch(partition -> partition.voters().size() == 2));
+    }
+
+    @Test
+    void changeOnOneNode_reachesANodeThatWasDown_andOutlivesTheFirstNode() throws IOException {
+        SimulatedMachine restored = restore(3);
+        SimulatedMachine late = machines.get(2);
+        machines.get(1).start();
+        late.start();
+        site.passUntil(() -> machines.stream().allMatch(RestoredClusterTest::hasEndedWait));
+        late.kill();
+
+        restored.node().restoreState().update(state -> state.firingOldDeadlines().replacedAt(5));
+        site.passUntil(() -> stateOf(machines.get(1)).isSealed());
+        restored.kill();
+        late.start();
+
+        site.passUntil(() -> stateOf(late).isSealed() && !stateOf(late).holdsDeadlines());
+        assertThat(append(late, 0)).isInstanceOf(AppendResult.Refused.class);
+        late.node().restoreState().update(RestoreState::unsealed);
+        site.passUntil(() -> !stateOf(machines.get(1)).isSealed());
+    }
+
+    private static RestoreState stateOf(SimulatedMachine machine) {
+        return machine.node().restoreState().state();
+    }
+
+    private static boolean hasEndedWait(SimulatedMachine machine) {
+        return stateOf(machine).origin() != null && !stateOf(machine).awaitsReplicas();
+    }
+
+    private boolean isAcknowledgedWithTwoCopies(SimulatedMachine client, int partitionId) {
+        if (!(append(client, partitionId) instanceof AppendResult.Appended appended)) {
+            return false;
+        }
+        assertThat(machines)
+                .filteredOn(
+                        each -> durableEndOf(each, partitionId) > appended.firstPartitionSequence())
+                .hasSizeGreaterThanOrEqualTo(2);
+        return true;
+    }
+
+    private long durableEndOf(SimulatedMachine machine, int partitionId) {
+        MemoryDevice disk = machine.snapshot().crashLosingAllUnsynced();
+        try (var replica = site.open(disk, InstantSource.fixed(Instant.EPOCH))) {
+            int bucketId = site.partitioning().bucketOf(partitionId);
+            BucketStore bucket = replica.store().engine().bucket(bucketId);
+            var uncommitted = bucket.replicatedLogs().unconfirmed(partitionId);
+            return uncommitted.isEmpty()
+                    ? bucket.watermark(partitionId).end()
+                    : uncommitted.getLast().endSequence();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private AppendResult append(SimulatedMachine machine, int partitionId) {
+        Future<AppendResult> result = machine.node().append(partitionId);
+        site.passUntil(result::isDone);
+        return result.resultNow();
+    }
+}
