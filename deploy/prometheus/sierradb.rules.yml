@@ -259,7 +259,7 @@ groups:
         expr: >-
           time() - last_over_time(sierradb_standby_last_success_timestamp_seconds[7d]) > 3600
           or
-          time() - (kube_cronjob_status_last_successful_time{cronjob="sierradb-standby"} or kube_cronjob_created{cronjob="sierradb-standby"}) > 3600
+          time() - (kube_cronjob_status_last_successful_time{cronjob=~"sierradb-standby(-[0-9]+)?"} or kube_cronjob_created{cronjob=~"sierradb-standby(-[0-9]+)?"}) > 3600
         labels: {severity: warning}
         annotations:
           summary: "A standby has not been updated for over an hour"
