@@ -179,7 +179,7 @@ public final class DeadlineScheduler {
 
     /** Returns true if a deadline is due. Requires a start. */
     public boolean isDue(int partitionId, PendingDeadline deadline, Reading now) {
-        if (restoreState.get().holdsDeadlineSetAt(deadline.setMillis())) {
+        if (deadline.setMillis() < restoreState.get().holdsDeadlinesBeforeMillis()) {
             return false;
         }
         long due = Objects.requireNonNull(clock).safeDueMillis(deadline);
@@ -239,7 +239,7 @@ public final class DeadlineScheduler {
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
-            partition.onHold(restoreState.get().holdsDeadlines());
+            partition.onHold(restoreState.get().holdsDeadlinesBeforeMillis());
             partition.maintain(nowNanos, log);
             DeadlineTable table = partition.table;
             if (table == null) {

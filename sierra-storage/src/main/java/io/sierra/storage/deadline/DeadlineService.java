@@ -38,7 +38,6 @@ public final class DeadlineService implements AutoCloseable {
                         reader,
                         clock,
                         device,
-                        restoreState,
                         partitioning,
                         options.memoryBytes(),
                         background::isShutdown);

@@ -54,6 +54,9 @@ final class DeadlineTable {
     /** No dropped deadline is due before this time. */
     long horizon = NEVER;
 
+    /** The table omits the deadlines that were set before this time, because they are held. */
+    long heldBeforeMillis;
+
     /** A record stream that could not be read. If set, the table may lack any deadline. */
     @Nullable ListedStream unreadable;
 

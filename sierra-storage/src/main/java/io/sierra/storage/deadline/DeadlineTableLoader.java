@@ -11,7 +11,6 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -23,7 +22,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +51,6 @@ final class DeadlineTableLoader {
     final EventReader reader;
     private final DeadlineClock clock;
     private final Device device;
-    private final Supplier<RestoreState> restoreState;
     private final Partitioning partitioning;
     private final int maxSize;
     private final BooleanSupplier isClosed;
@@ -62,14 +59,12 @@ final class DeadlineTableLoader {
             EventReader reader,
             DeadlineClock clock,
             Device device,
-            Supplier<RestoreState> restoreState,
             Partitioning partitioning,
             long memoryBytes,
             BooleanSupplier isClosed) {
         this.reader = reader;
         this.clock = clock;
         this.device = device;
-        this.restoreState = restoreState;
         this.partitioning = partitioning;
         long entries = memoryBytes / DeadlineTable.BYTES_PER_ENTRY / partitioning.partitionCount();
         this.maxSize = Math.clamp(entries, 32, 1 << 26);
@@ -80,8 +75,10 @@ final class DeadlineTableLoader {
         return StreamKey.of(stream, partitionId).low();
     }
 
-    DeadlineTable emptyTable() {
-        return new DeadlineTable(maxSize);
+    DeadlineTable emptyTable(long heldBeforeMillis) {
+        DeadlineTable table = new DeadlineTable(maxSize);
+        table.heldBeforeMillis = heldBeforeMillis;
+        return table;
     }
 
     long watermark(int partitionId) {
@@ -89,9 +86,9 @@ final class DeadlineTableLoader {
     }
 
     /** Returns a table that is nearly up to date. Blocks. */
-    DeadlineTable load(int partitionId, boolean mayUseFile) throws IOException {
-        DeadlineTable saved = mayUseFile ? read(partitionId) : null;
-        DeadlineTable table = saved != null ? saved : rebuild(partitionId);
+    DeadlineTable load(int partitionId, boolean mayUseFile, long heldBeforeMillis) throws IOException {
+        DeadlineTable saved = mayUseFile ? read(partitionId, heldBeforeMillis) : null;
+        DeadlineTable table = saved != null ? saved : rebuild(partitionId, heldBeforeMillis);
         long start;
         do {
             requireOpen();
@@ -102,14 +99,10 @@ final class DeadlineTableLoader {
     }
 
     /** Loads a table again, but fails at once if a record stream is still unreadable. Blocks. */
-    DeadlineTable reload(int partitionId, ListedStream unreadable) throws IOException {
+    DeadlineTable reload(int partitionId, ListedStream unreadable, long heldBeforeMillis) throws IOException {
         requireOpen();
         var _ = PendingDeadline.find(reader, unreadable, watermark(partitionId));
-        return load(partitionId, /* mayUseFile= */ false);
-    }
-
-    private boolean isHeld(PendingDeadline deadline) {
-        return restoreState.get().holdsDeadlineSetAt(deadline.setMillis());
+        return load(partitionId, /* mayUseFile= */ false, heldBeforeMillis);
     }
 
     private void requireOpen() {
@@ -118,9 +111,9 @@ final class DeadlineTableLoader {
         }
     }
 
-    private DeadlineTable rebuild(int partitionId) throws IOException {
+    private DeadlineTable rebuild(int partitionId, long heldBeforeMillis) throws IOException {
         requireOpen();
-        DeadlineTable table = emptyTable();
+        DeadlineTable table = emptyTable(heldBeforeMillis);
         table.end = watermark(partitionId);
         long[] watermarks = new long[partitioning.partitionCount()];
         watermarks[partitionId] = table.end;
@@ -133,7 +126,7 @@ final class DeadlineTableLoader {
                     requireOpen();
                     try {
                         PendingDeadline found = PendingDeadline.find(reader, records, table.end);
-                        if (found != null && !isHeld(found)) {
+                        if (found != null && found.setMillis() >= heldBeforeMillis) {
                             long key = keyOf(found.streamId(), partitionId);
                             table.put(key, clock.safeDueMillis(found), found.sequence());
                         }
@@ -177,7 +170,7 @@ final class DeadlineTableLoader {
             if (Deadline.isRecordStream(stream)) {
                 long key = keyOf(Deadline.streamOf(stream), partitionId);
                 PendingDeadline set = PendingDeadline.of(event);
-                if (set == null || isHeld(set)) {
+                if (set == null || set.setMillis() < table.heldBeforeMillis) {
                     table.remove(key, sequence);
                 } else {
                     table.put(key, clock.safeDueMillis(set), sequence);
@@ -205,8 +198,8 @@ final class DeadlineTableLoader {
     }
 
     /** Returns the saved table, or null if it is missing, invalid or too old to be of use. */
-    private @Nullable DeadlineTable read(int partitionId) {
-        String path = pathOf(partitionId, restoreState.get().holdsDeadlines());
+    private @Nullable DeadlineTable read(int partitionId, long heldBeforeMillis) {
+        String path = pathOf(partitionId, heldBeforeMillis);
         try {
             if (!device.exists(path)) {
                 return null;
@@ -225,6 +218,7 @@ final class DeadlineTableLoader {
                 return null;
             }
             DeadlineTable table = DeadlineTable.decode(in, maxSize);
+            table.heldBeforeMillis = heldBeforeMillis;
             long behind = watermark(partitionId) - table.end;
             return behind <= REPLAY_EVENTS + (long) EVENTS_PER_ENTRY * table.size()
                             && lastTransaction != 0
@@ -238,8 +232,8 @@ final class DeadlineTableLoader {
     }
 
     /** Saves an encoded table. A failure only makes the next startup slower. */
-    void save(int partitionId, long end, ByteBuffer table, boolean omitsHeld) {
-        String path = pathOf(partitionId, omitsHeld);
+    void save(int partitionId, long end, ByteBuffer table, long heldBeforeMillis) {
+        String path = pathOf(partitionId, heldBeforeMillis);
         try {
             ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
             header.putInt(FORMAT_VERSION).putInt(checksumOf(table));
@@ -280,7 +274,8 @@ final class DeadlineTableLoader {
         return SegmentId.bucketDirectory(partitioning.bucketOf(partitionId)) + "/deadlines";
     }
 
-    private String pathOf(int partitionId, boolean omitsHeld) {
-        return directoryOf(partitionId) + "/" + partitionId + (omitsHeld ? ".held.bin" : ".bin");
+    private String pathOf(int partitionId, long heldBeforeMillis) {
+        String suffix = heldBeforeMillis > 0 ? ".held.bin" : ".bin";
+        return directoryOf(partitionId) + "/" + partitionId + suffix;
     }
 }

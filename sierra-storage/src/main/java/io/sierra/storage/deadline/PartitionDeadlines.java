@@ -48,7 +48,7 @@ final class PartitionDeadlines {
     private @Nullable Future<DeadlineTable> loading;
     private @Nullable Future<?> saving;
     private boolean mayUseFile = true;
-    private boolean mayOmitHeld;
+    private long heldBeforeMillis;
     private boolean hasLoggedFailure;
     private long nextAttemptNanos = resumeNanos;
     private long savedEnd;
@@ -89,10 +89,10 @@ final class PartitionDeadlines {
         return true;
     }
 
-    /** Rebuilds the table once the restored deadlines are released. Call before each round. */
-    void onHold(boolean holdsDeadlines) {
-        if (mayOmitHeld != holdsDeadlines) {
-            mayOmitHeld = holdsDeadlines;
+    /** Reloads the table if the hold of the restored deadlines has begun or ended. */
+    void onHold(long beforeMillis) {
+        if (heldBeforeMillis != beforeMillis) {
+            heldBeforeMillis = beforeMillis;
             table = null;
             loading = null;
             savedEnd = 0;
@@ -129,17 +129,18 @@ final class PartitionDeadlines {
                 saving = background.submit(saver(known));
             }
         } else if (load == null && loader.watermark(id) == 0) {
-            table = loader.emptyTable();
+            table = loader.emptyTable(heldBeforeMillis);
         } else if (load == null && log.isErasingRecords(id)) {
             // Startup hides these records, but they reappear if a leader replaces the tombstone.
             nextAttemptNanos = nowNanos;
         } else if (load == null && nowNanos - nextAttemptNanos >= 0) {
             boolean usesFile = mayUseFile;
+            long heldBefore = heldBeforeMillis;
             loading =
                     background.submit(() ->
                             unreadable == null
-                                    ? loader.load(id, usesFile)
-                                    : loader.reload(id, unreadable));
+                                    ? loader.load(id, usesFile, heldBefore)
+                                    : loader.reload(id, unreadable, heldBefore));
         } else if (load != null && load.isDone()) {
             loading = null;
             nextAttemptNanos = nowNanos;
@@ -167,9 +168,9 @@ final class PartitionDeadlines {
     private Runnable saver(DeadlineTable known) {
         long end = known.end;
         ByteBuffer encoded = known.encode();
-        boolean omitsHeld = mayOmitHeld;
+        long heldBefore = known.heldBeforeMillis;
         savedEnd = end;
-        return () -> loader.save(id, end, encoded, omitsHeld);
+        return () -> loader.save(id, end, encoded, heldBefore);
     }
 
     /** Saves the table on the calling thread. */

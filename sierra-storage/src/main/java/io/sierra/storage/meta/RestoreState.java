@@ -58,9 +58,9 @@ public record RestoreState(
         return origin != null && !firesOldDeadlines;
     }
 
-    /** Returns true if a deadline that was set at the given time must not fire. */
-    public boolean holdsDeadlineSetAt(long setMillis) {
-        return origin != null && !firesOldDeadlines && setMillis < origin.restoredAtMillis();
+    /** Returns the time before which a deadline must have been set to be held, or 0. */
+    public long holdsDeadlinesBeforeMillis() {
+        return origin == null || firesOldDeadlines ? 0 : origin.restoredAtMillis();
     }
 
     /** Returns true if the store rejects appends, because another store has replaced it. */

@@ -1,5 +1,10 @@
 package io.sierra.storage.agent;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import io.sierra.storage.meta.RestoreOrigin;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,6 +48,7 @@ final class BucketAgentDeadlineTest {
             };
     private long millis = 1_750_000_000_000L;
     private long nanos = System.nanoTime();
+    private volatile RestoreState state = RestoreState.INITIAL;
     private EventStore store;
     private DeadlineService deadlines;
     private BucketAgent agent;
@@ -57,7 +63,7 @@ final class BucketAgentDeadlineTest {
                         store.partitioning(),
                         store.engine().reader(),
                         device,
-                        () -> RestoreState.INITIAL,
+                        () -> state,
                         DeadlineOptions.DEFAULT.withClock(clock),
                         DeadlineClock.Peers.NONE,
                         store.engine().readCacheBudget());
@@ -141,6 +147,110 @@ final class BucketAgentDeadlineTest {
         round();
         assertThat(names("order")).containsExactly("Placed", "Expired");
         assertThat(names("other")).containsExactly("Placed", "Expired");
+    }
+
+    @Test
+    void heldDeadline_isCanceledByAnAppend_whileNewOnesFire() throws IOException {
+        place("paid", 0);
+        place("unpaid", 0);
+        restore();
+        place("new", 0);
+        millis += 60_000;
+        roundsUntil(() -> deadlines.status().fired() == 1);
+
+        append(NewEvent.of("paid", "Paid", ""));
+        assertThat(names("new")).containsExactly("Placed", "Expired");
+        assertThat(names("unpaid")).containsExactly("Placed");
+        assertThat(deadlines.status().overdueMillis()).isZero();
+
+        state = state.firingOldDeadlines();
+        roundsUntil(() -> deadlines.status().fired() == 2);
+
+        assertThat(names("paid")).containsExactly("Placed", "Paid");
+        assertThat(names("unpaid")).containsExactly("Placed", "Expired");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void releasedDeadline_firesOnce_despiteSavedTables(boolean hasRound) throws IOException {
+        place("old", 0);
+        restore();
+        place("new", 0);
+        roundsUntil(() -> deadlines.status().pending() == 1);
+        restart();
+        roundsUntil(() -> deadlines.status().pending() == 1);
+        append(NewEvent.of("other", "Placed", ""));
+
+        state = state.firingOldDeadlines();
+        if (hasRound) {
+            round();
+        }
+        restart();
+        millis += 60_000;
+        roundsUntil(() -> deadlines.status().fired() == 2);
+        restart();
+        append(NewEvent.of("old", "Paid", ""));
+
+        assertThat(names("old")).containsExactly("Placed", "Expired", "Paid");
+        assertThat(names("new")).containsExactly("Placed", "Expired");
+    }
+
+    /** A cluster node learns of the hold from a handshake, which may follow the first entries. */
+    @Test
+    void holdBetweenTwoRounds_leavesTheSavedTableComplete() throws IOException {
+        state = heldBefore(millis + 1);
+        Deadline deadline =
+                new Deadline(/* isRelative= */ true, 60_000, "Expired".getBytes(UTF_8), NONE, NONE);
+        offer(NewEvent.of("old", "Placed", ""), deadline.toRecord(StreamId.of("old"), null));
+        var _ = agent.doWork(nanos);
+        state = state.firingOldDeadlines();
+        restart();
+        millis += 60_000;
+
+        roundsUntil(() -> deadlines.status().fired() == 1);
+    }
+
+    @Test
+    void sealedStore_firesNoDeadline_untilItIsUnsealed() throws IOException {
+        place("order", 0);
+        state = state.replacedAt(millis);
+        millis += 60_000;
+        round();
+        round();
+        assertThat(names("order")).containsExactly("Placed");
+
+        state = state.unsealed();
+        round();
+
+        assertThat(names("order")).containsExactly("Placed", "Expired");
+    }
+
+    /** Restarts as a store that was restored after its deadlines had become due. */
+    private void restore() throws IOException {
+        millis += 120_000;
+        state = heldBefore(millis);
+        restart();
+    }
+
+    private static RestoreState heldBefore(long restoredAtMillis) {
+        return RestoreState.of(
+                new RestoreOrigin(restoredAtMillis, /* recoveryPointMillis= */ 0, /* chain= */ null),
+                /* holdsDeadlines= */ true);
+    }
+
+    private void restart() throws IOException {
+        close();
+        open();
+    }
+
+    /** Runs rounds while the tables load in the background. */
+    private void roundsUntil(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        do {
+            assertThat(System.nanoTime() - deadline).as("timeout").isNegative();
+            Thread.yield();
+            round();
+        } while (!condition.getAsBoolean());
     }
 
     private void place(String stream, int payloadBytes) {
