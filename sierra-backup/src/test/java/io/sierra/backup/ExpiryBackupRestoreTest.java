@@ -1,5 +1,7 @@
 package io.sierra.backup;
 
+import io.sierra.storage.segment.LostEventRange;
+import org.jspecify.annotations.Nullable;
 import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
 import static io.sierra.storage.DeletionFixture.ENDED;
 import static io.sierra.storage.DeletionFixture.KEPT;
@@ -103,6 +105,11 @@ public final class ExpiryBackupRestoreTest {
         @Override
         public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
             return store.engine().reader().expiredRange(partitionId, first, end);
+        }
+
+        @Override
+        public @Nullable LostEventRange lost(int partitionId, long sequence) throws IOException {
+            return store.engine().reader().lostRange(partitionId, sequence);
         }
 
         @Override

@@ -32,7 +32,7 @@ public final class FaultyObjectStore implements ObjectStore {
     long writes;
 
     /** The highest offset that reads have requested, by key. */
-    final Map<String, Long> readEnds = new HashMap<>();
+    public final Map<String, Long> readEnds = new HashMap<>();
 
     public FaultyObjectStore(InstantSource clock) {
         this.clock = clock;

@@ -1,5 +1,7 @@
 package io.sierra.backup.continuous;
 
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.backup.LostEventsInBackupException;
 import io.sierra.backup.Backup;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
@@ -89,9 +91,7 @@ final class DeltaChainStarter {
                 isOwn || rereads || source.origin().isEmpty()
                         ? Optional.empty()
                         : RestoredBase.find(target, log, source.origin().get());
-        BaseReader reader =
-                new BaseReader(
-                        layout, source, fence(witness.getAsLong(), listener), witness, listener);
+        BaseReader reader = new BaseReader(layout, source, witness, listener);
         try {
             Optional<Backup.Result> extended =
                     restored.isPresent() ? reader.tryToExtend(restored.get()) : Optional.empty();
@@ -115,11 +115,10 @@ final class DeltaChainStarter {
         }
     }
 
-    /** Reads the base that follows a fence. */
+    /** Reads a base. Each attempt writes its own fence, because a failed one may have used it. */
     private final class BaseReader {
         private final StoreMetadata layout;
         private final EventBackup.Source source;
-        private final DeltaHeader fence;
         private final LongSupplier witness;
         private final BackupListener listener;
         private Set<Integer> lagging = Set.of();
@@ -127,26 +126,25 @@ final class DeltaChainStarter {
         BaseReader(
                 StoreMetadata layout,
                 EventBackup.Source source,
-                DeltaHeader fence,
                 LongSupplier witness,
                 BackupListener listener) {
             this.layout = layout;
             this.source = source;
-            this.fence = fence;
             this.witness = witness;
             this.listener = listener;
         }
 
         /**
-         * Checks only the lengths of the reused files, whose checksums the continuous backup
+         * Checks only the lengths of the files that stay, whose checksums the continuous backup
          * verifies later. Returns empty if the store does not continue the base.
          */
         Optional<Backup.Result> tryToExtend(RestoredBase restored) throws IOException {
-            target.limitChecksumsTo(_ -> false);
+            target.limitChecksumsTo(restored.lastSegments()::contains);
             Backup.Result base;
             try {
                 base = read(restored.manifest(), restored.heads(), /* rereads= */ false);
-            } catch (DivergedStoreException | CorruptBackupTargetException e) {
+                restored.verifyRewrittenFiles(target, base.manifest());
+            } catch (DivergedStoreException | CorruptBackupTargetException | CorruptSegmentException | LostEventsInBackupException e) {
                 listener.notReused(String.valueOf(e.getMessage()));
                 return Optional.empty();
             }
@@ -159,7 +157,7 @@ final class DeltaChainStarter {
         }
 
         /**
-         * Reads the events, and writes the entry with which the base ends.
+         * Writes a fence, reads the events, and writes the entry with which the base ends.
          *
          * @param reused the backup whose intact files the base shares, or null
          * @param heads the last events of that backup, or null if they are unknown
@@ -167,6 +165,7 @@ final class DeltaChainStarter {
         Backup.Result read(
                 @Nullable BackupManifest reused, @Nullable BackupPositions heads, boolean rereads)
                 throws IOException {
+            DeltaHeader fence = fence(witness.getAsLong(), listener);
             EventBackup copier = new EventBackup(layout, source, target, listener, clock);
             try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
                     DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
@@ -183,7 +182,7 @@ final class DeltaChainStarter {
                 DeltaHeader start =
                         checkpoint.commit(
                                 DeltaHeader.Kind.START,
-                                timeOf(copier),
+                                timeOf(copier, fence),
                                 copier.requiredSettings(),
                                 cut.isOfOneInstant(),
                                 copier.lagging());
@@ -195,7 +194,7 @@ final class DeltaChainStarter {
             }
         }
 
-        private long timeOf(EventBackup copier) throws IOException {
+        private long timeOf(EventBackup copier, DeltaHeader fence) throws IOException {
             return Math.max(
                     fence.millis(),
                     log.plausibleTime(

@@ -1,5 +1,9 @@
 package io.sierra.backup.continuous;
 
+import java.util.HashMap;
+import java.util.Map;
+import io.sierra.backup.BackupManifest.SegmentCopy;
+import java.util.Set;
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupPositions;
 import io.sierra.backup.BackupTarget;
@@ -51,5 +55,27 @@ record RestoredBase(RestoreOrigin.Chain origin, BackupManifest manifest, BackupP
             return Optional.empty();
         }
         return Optional.of(new RestoredBase(origin, base, heads));
+    }
+
+    /** Returns the last segment of each bucket, which the next base extends. */
+    Set<SegmentCopy> lastSegments() {
+        Map<Integer, SegmentCopy> byBucket = new HashMap<>();
+        manifest.segments().forEach(copy -> byBucket.put(copy.bucketId(), copy));
+        return Set.copyOf(byBucket.values());
+    }
+
+    /** Throws if a new base has rewritten a corrupt file, whose new checksum would hide that. */
+    void verifyRewrittenFiles(BackupTarget target, BackupManifest next) throws IOException {
+        Set<SegmentCopy> shared = Set.copyOf(next.segments());
+        Set<SegmentCopy> verified = lastSegments();
+        target.limitChecksumsTo(_ -> true);
+        for (SegmentCopy copy : manifest.segments()) {
+            if (!shared.contains(copy) && !verified.contains(copy)) {
+                Optional<String> problem = target.problemOf(copy);
+                if (problem.isPresent()) {
+                    throw new CorruptBackupTargetException(problem.get());
+                }
+            }
+        }
     }
 }

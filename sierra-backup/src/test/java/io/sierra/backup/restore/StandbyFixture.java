@@ -1,5 +1,7 @@
 package io.sierra.backup.restore;
 
+import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.RestoreOrigin;
 import static io.sierra.backup.restore.RestoreFixture.COLD;
 import static io.sierra.storage.DeletionFixture.KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -46,12 +48,21 @@ final class StandbyFixture implements AutoCloseable {
     final FaultyObjectStore bucket = new FaultyObjectStore(() -> now);
     final List<String> warnings = new ArrayList<>();
     DeletionFixture store = new DeletionFixture(new MemoryDevice());
+    BackupListener backupListener = BackupListener.NONE;
     RestoreSettings settings = RestoreSettings.DEFAULT;
     MemoryDevice disk = new MemoryDevice();
     MemoryDevice cold = RestoreFixture.coldStorage();
 
     /** True while the backup cannot read the store's partition. */
     boolean isUnreadable;
+
+    /** What the store tells a takeover about its restore. */
+    Optional<RestoreOrigin.Chain> origin = Optional.empty();
+
+    Optional<UUID> lossId = Optional.empty();
+
+    /** The number of events that backups have read from the store. */
+    long readEvents;
 
     /** The free space of the standby's disk, or 0 for plenty. */
     private long usableBytes;
@@ -131,10 +142,22 @@ final class StandbyFixture implements AutoCloseable {
 
     /** Replaces the store with a restored store. */
     void takeOver(MemoryDevice restored) throws IOException {
+        replaceStore(restored);
+        takeOver();
+    }
+
+    /** Starts a restored store, which does not own the target yet. */
+    void replaceStore(MemoryDevice restored) throws IOException {
         store.close();
+        origin =
+                Optional.ofNullable(new RestoreStateFile(restored).state().origin())
+                        .map(RestoreOrigin::chain);
         store = new DeletionFixture(restored);
         history = new UUID(0, history.getLeastSignificantBits() + 1);
-        backUp(OptionalLong.empty(), /* takesOver= */ true);
+    }
+
+    Instant takeOver() throws IOException {
+        return backUp(OptionalLong.empty(), /* takesOver= */ true);
     }
 
     private Instant backUp(OptionalLong foldBytes, boolean takesOver) throws IOException {
@@ -147,7 +170,24 @@ final class StandbyFixture implements AutoCloseable {
                         if (isUnreadable) {
                             throw new UnreadablePartitionException("injected");
                         }
-                        super.read(partitionId, first, end, receiver);
+                        super.read(
+                                partitionId,
+                                first,
+                                end,
+                                event -> {
+                                    readEvents++;
+                                    receiver.receive(event);
+                                });
+                    }
+
+                    @Override
+                    public Optional<RestoreOrigin.Chain> origin() {
+                        return origin;
+                    }
+
+                    @Override
+                    public Optional<UUID> lossId() {
+                        return lossId;
                     }
 
                     @Override
@@ -162,7 +202,7 @@ final class StandbyFixture implements AutoCloseable {
         ContinuousBackup backup = new ContinuousBackup(location, options, () -> now, _ -> {});
         do {
             now = now.plusSeconds(1);
-            backup.advance(meta, history, source, BackupListener.NONE);
+            backup.advance(meta, history, source, backupListener);
             now = now.plusSeconds(1);
         } while (!backup.maintain(Runnable::run, BackupListener.NONE));
         return now;

@@ -1,5 +1,6 @@
 package io.sierra.backup.restore;
 
+import io.sierra.backup.ExpiryBackupRestoreTest;
 import static io.sierra.backup.restore.StandbyFixture.secretOf;
 import static io.sierra.storage.DeletionFixture.ENDED;
 import static io.sierra.storage.DeletionFixture.TRIMMED;
@@ -115,12 +116,24 @@ final class StandbyRandomTest {
         } else {
             recoveryPoints.add(standby.backUp());
         }
-        if (random.nextInt(15) == 0) {
-            standby.takeOver(standby.restore(recentTime()));
+        if (random.nextInt(8) == 0) {
+            takeOver();
+            foldedErasures = erased.size();
             // The new history may lack these people.
             people.clear();
             recoveryPoints.add(standby.now);
         }
+    }
+
+    /** Mostly builds on the restored base. Either way, the backup must then equal the store. */
+    private void takeOver() throws IOException {
+        standby.replaceStore(standby.restore(recentTime()));
+        if (random.nextInt(4) == 0) {
+            standby.origin = Optional.empty();
+        }
+        standby.takeOver();
+        assertThat(ExpiryBackupRestoreTest.stateOf(standby.restore(Optional.empty())))
+                .isEqualTo(standby.store.state());
     }
 
     private Optional<Instant> recentTime() {
