@@ -124,7 +124,7 @@ final class CloneCluster implements AutoCloseable {
     void finish(CloneNode receiver) throws IOException {
         download(receiver);
         receiver.install();
-        receiver.restartOn(receiver.disk.crashLosingAllUnsynced());
+        receiver.restartOn(receiver.disk.crashLosingAllUnsynced().withMountsOf(receiver.disk));
     }
 
     @Override

@@ -126,6 +126,11 @@ public record Seed(Device device) {
                 delete(segment);
             }
         }
+        for (SnapshotFileInfo file : listing) {
+            if (file.isSegment() && !kept.contains(file.segmentNumber())) {
+                deleteRecord(segment(bucketId, file.segmentNumber())); // of a missing segment
+            }
+        }
         // The donor's merged indexes and its catalog grow with the store, so they are rebuilt.
         return kept.isEmpty()
                 ? listing
@@ -207,16 +212,20 @@ public record Seed(Device device) {
 
     /** The record goes first, because a record without its segment stands for a move. */
     private void delete(SegmentId segment) throws IOException {
-        if (device.exists(pathOfRecord(segment))) {
-            device.delete(pathOfRecord(segment));
-            device.syncDirectory(DevicePath.parent(pathOfRecord(segment)));
-        }
+        deleteRecord(segment);
         Optional<String> link = device.linkTarget(inSeed(segment.dataFile()));
         if (link.isPresent()) {
             BucketArchiver.deleteOwnFile(device, link.get());
         }
         BucketDirectorySwap.deleteTree(device, inSeed(segment.directory()));
         device.syncDirectory(inSeed(SegmentId.segmentsDirectory(segment.bucketId())));
+    }
+
+    private void deleteRecord(SegmentId segment) throws IOException {
+        if (device.exists(pathOfRecord(segment))) {
+            device.delete(pathOfRecord(segment));
+            device.syncDirectory(DevicePath.parent(pathOfRecord(segment)));
+        }
     }
 
     private int bucketCount() throws IOException {

@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import java.util.Objects;
 import io.sierra.storage.io.MemoryDirectoryTree.RegularFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -70,6 +71,17 @@ public final class MemoryDevice implements Device {
     /** Mounts a disk at a directory for {@link #outside}; a null disk unmounts it. */
     public void mount(String directory, @Nullable Device disk) {
         mounts.compute(directory, (_, _) -> disk);
+    }
+
+    /** Mounts what another disk has mounted, because a crash or a copy has no mounts. */
+    public MemoryDevice withMountsOf(MemoryDevice other) {
+        mounts.putAll(other.mounts);
+        return this;
+    }
+
+    /** Returns the disk that is mounted at a directory. */
+    public Device mountedAt(String directory) {
+        return Objects.requireNonNull(mounts.get(directory));
     }
 
     /** Returns an independent copy of this disk, with everything synced. */

@@ -1,0 +1,62 @@
+package io.sierra.storage.clone;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import io.sierra.storage.TestOptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.segment.SegmentId;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.io.IOException;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.BackupDirectoryLayout;
+import io.sierra.storage.bucket.ArchiveOwnerFile;
+/** Tests a seed on a real file system, where an inode identifies the owner of cold files. */
+final class SeedTest {
+    @TempDir private Path directory;
+
+    @Test
+    void installedClone_hasTheIdentityOfTheStandby() throws IOException {
+        String identity;
+        try (Device device = FileDevice.open(directory)) {
+            device.create(BackupDirectoryLayout.UNFINISHED_RESTORE).close();
+            device.createDirectories(BackupDirectoryLayout.preparedDirectory(0));
+            identity = device.identityOf(ArchiveOwnerFile.IDENTIFIED);
+            new Seed(device).adoptStandby();
+        }
+        Device device = FileDevice.open(directory);
+        StoreEngine store =
+                StoreEngine.open(device, TestOptions.smallSegments(1, 1), InstantSource.system());
+        assertThat(store.isBlank()).isTrue();
+        CloneStagingDirectory staging = new CloneStagingDirectory(device);
+        staging.setSource(sourceOf(/* node= */ 0, store));
+        staging.setSource(sourceOf(/* node= */ 2, store));
+
+        new CloneInstaller(sourceOf(/* node= */ 2, store), "").closeAndInstall(store, device);
+
+        try (Device installed = FileDevice.open(directory)) {
+            assertThat(installed.hasIdentity(ArchiveOwnerFile.IDENTIFIED, identity)).isTrue();
+            assertThat(installed.exists(CloneStagingDirectory.PATH)).isFalse();
+        }
+    }
+
+    @Test
+    void interruptedRestore_isNoSeed() throws IOException {
+        try (Device device = FileDevice.open(directory)) {
+            device.create(BackupDirectoryLayout.UNFINISHED_RESTORE).close();
+            device.createDirectories(SegmentId.segmentsDirectory(0));
+
+            new Seed(device).adoptStandby();
+
+            assertThat(new Seed(device).exists()).isFalse();
+            assertThat(device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)).isTrue();
+        }
+    }
+
+    private static CloneSource sourceOf(int node, StoreEngine store) throws IOException {
+        return new CloneSource(
+                node, /* incarnation= */ 1, store.meta().storeId(), /* bucketCount= */ 1);
+    }
+}
