@@ -1,5 +1,6 @@
 package io.sierra.backup.restore;
 
+import java.util.regex.Pattern;
 import static io.sierra.protocol.id.SystemStreamKind.Names.LOGIN_REQUIRED;
 import static io.sierra.protocol.id.SystemStreamKind.Names.USER_DELETED;
 import static io.sierra.protocol.id.SystemStreamKind.Names.USER_SET;
@@ -34,6 +35,10 @@ import java.util.stream.Stream;
 final class LaterUserChanges {
     private static final String INITIAL_DEFAULT = "user default on nopass ~* &* +@all";
     private static final PartitionKey KEY = SystemStreams.USERS.defaultPartitionKey();
+
+    /** The rules that allow or deny {@code ACL SETUSER}. */
+    private static final Pattern ADMINISTRATION =
+            Pattern.compile("[+-](@all|@admin|@dangerous|@slow|acl|acl\\|setuser)");
 
     private final Set<String> changed = new TreeSet<>();
     private final Set<String> deleted = new TreeSet<>();
@@ -78,7 +83,7 @@ final class LaterUserChanges {
         Map<String, String> lines = linesIn(store);
         List<String> restored = changed.stream().filter(lines::containsKey).toList();
         boolean resetsDefault =
-                !restored.isEmpty()
+                restored.stream().map(lines::get).anyMatch(LaterUserChanges::isAdministrator)
                         && lines.entrySet().stream()
                                 .filter(user -> !changed.contains(user.getKey()))
                                 .noneMatch(user -> isAdministrator(user.getValue()));
@@ -104,8 +109,18 @@ final class LaterUserChanges {
                 resetsDefault);
     }
 
+    /** Returns true if the user is enabled, and may run {@code ACL SETUSER}. */
     private static boolean isAdministrator(String line) {
-        return line.matches("user \\S+ on .*\\+@all");
+        boolean isOn = false;
+        boolean maySetUsers = false;
+        for (String rule : Stream.of(line.split(" ", -1)).skip(2).toList()) {
+            if (rule.equals("on") || rule.equals("off")) {
+                isOn = rule.equals("on");
+            } else if (ADMINISTRATION.matcher(rule).matches()) {
+                maySetUsers = rule.startsWith("+");
+            }
+        }
+        return isOn && maySetUsers;
     }
 
     /** Returns the line of each stored user. */

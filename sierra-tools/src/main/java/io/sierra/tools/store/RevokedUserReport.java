@@ -17,6 +17,9 @@ final class RevokedUserReport {
         for (String name : users.disabled()) {
             out.println("  " + ControlCharacters.escape(commandFor(name, users)));
         }
+        if (users.disabled().contains(RevokedUsers.DEFAULT)) {
+            out.println("If access.password is set, omit 'resetpass' and the password for 'default'.");
+        }
         if (!users.absent().isEmpty()) {
             out.println(
                     "These users were created after the recovery point, and are missing. To create"
@@ -34,9 +37,6 @@ final class RevokedUserReport {
     }
 
     private static String commandFor(String name, RevokedUsers users) {
-        if (name.equals(RevokedUsers.DEFAULT)) {
-            return "ACL SETUSER default on";
-        }
         return users.deleted().contains(name)
                 ? "ACL DELUSER " + name
                 : "ACL SETUSER %s on resetpass >NEW_PASSWORD".formatted(name);
