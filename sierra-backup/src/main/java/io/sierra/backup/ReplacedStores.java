@@ -1,5 +1,6 @@
 package io.sierra.backup;
 
+import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.backup.targets.BackupId;
 import io.sierra.backup.targets.ObjectChecksum;
 import io.sierra.backup.targets.ObjectStore;
@@ -55,7 +56,7 @@ public final class ReplacedStores {
                     ObjectChecksum.verified(key, objects.read(key), objects.describe(key));
             return owner().filter(owner -> !owner.equals(history))
                     .map(_ -> Instant.ofEpochMilli(millis.getLong()));
-        } catch (NoSuchFileException _) {
+        } catch (NoSuchFileException | CorruptBackupTargetException _) {
             return Optional.empty();
         }
     }

@@ -236,6 +236,7 @@ final class ContinuousBackupScenario implements AutoCloseable {
             try (FailoverClient client =
                     new FailoverClient(
                             List.of(server.address()), random.split(), REPLY_TIMEOUT_MILLIS)) {
+                var _ = client.callWithRetry(List.of("ERESTORE", "DEADLINES"));
                 check(client, covered, point, !output.contains("not a point-in-time snapshot"));
             }
         }

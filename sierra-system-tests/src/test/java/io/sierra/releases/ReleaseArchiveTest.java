@@ -126,6 +126,7 @@ class ReleaseArchiveTest {
             if (release.has(Feature.TRIMS)) {
                 store.checkRetentionPolicy();
             }
+            server.call("ERESTORE", "DEADLINES"); // a restored store may hold them
             store.checkDeadlines();
             store.checkAppends();
             store.checkNewFeatures();

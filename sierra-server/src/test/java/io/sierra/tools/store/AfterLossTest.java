@@ -281,7 +281,7 @@ final class AfterLossTest {
     }
 
     private void takeOverBackup() throws Exception {
-        CommandLineResult result = tool("backup target --take-over " + address());
+        CommandLineResult result = tool("backup target --take-over --yes " + address());
         assertThat(result.out()).as("%s", result).contains("recovery point");
         for (var erasure : ERASURE.matcher(result.out() + result.err()).results().toList()) {
             call(erasure.group(1).replace("\"", ""));

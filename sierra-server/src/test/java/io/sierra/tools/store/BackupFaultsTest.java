@@ -222,7 +222,7 @@ final class BackupFaultsTest {
         assertThat(run("restore target --dir new --to-time " + fork).exitCode()).isZero();
         try (Store successor = new Store("new")) {
             successor.append("bob", 0);
-            successor.backUp(" --take-over");
+            successor.backUp(" --take-over --yes");
             successor.trimAndErase("bob", 1, "2");
             successor.appendToAll(100);
             successor.backUp(" --fold-bytes 1");

@@ -54,7 +54,7 @@ final class BackupOverwriteGuardTest {
             succeed("backup trial --take-over" + at(copy));
             succeed("backup trial" + at(copy));
             try (RealServer original = start("live")) {
-                succeed("backup trial --take-over" + at(original));
+                succeed("backup trial --take-over --yes" + at(original));
             }
             assertThat(fail("backup trial --take-over" + at(copy))).contains(DRILL);
         }
@@ -81,7 +81,7 @@ final class BackupOverwriteGuardTest {
             assertThat(cluster.data(1).resolve("as-it-was")).exists();
 
             Files.delete(cluster.data(0).resolve("drill"));
-            String takeover = " --take-over --address " + cluster.address(0);
+            String takeover = " --take-over --yes --address " + cluster.address(0);
             assertThat(succeed("backup log" + takeover)).doesNotContain("unrelated");
             assertThat(succeed("backup single" + takeover)).doesNotContain("unrelated");
 
@@ -103,7 +103,7 @@ final class BackupOverwriteGuardTest {
 
             client.call("EAPPEND", "order-1", "Other");
             for (String target : new String[] {"log", "single"}) {
-                String takeover = "backup " + target + " --take-over" + at(other);
+                String takeover = "backup " + target + " --take-over --yes" + at(other);
                 String restore =
                         succeed(takeover)
                                 .replaceAll(
@@ -121,7 +121,7 @@ final class BackupOverwriteGuardTest {
         BackupTimestampFiles times = new BackupTimestampFiles(home.resolve("new"));
 
         try (RealServer server = start("new")) {
-            assertThat(succeed("backup log --take-over" + at(server))).doesNotContain("unrelated");
+            assertThat(succeed("backup log --take-over --yes" + at(server))).doesNotContain("unrelated");
             succeed("backup log" + at(server));
             assertThat(fail("backup single" + at(server))).contains("move these backups away");
         }
@@ -221,7 +221,7 @@ final class BackupOverwriteGuardTest {
             succeed("backup new --take-over" + at(then));
 
             client.call("EERASE", "order-1", "-", "+");
-            assertThat(succeed("backup log --take-over" + at(then))).doesNotContain("EERASE");
+            assertThat(succeed("backup log --take-over --yes" + at(then))).doesNotContain("EERASE");
         }
     }
 

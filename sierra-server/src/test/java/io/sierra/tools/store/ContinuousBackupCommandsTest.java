@@ -60,7 +60,7 @@ final class ContinuousBackupCommandsTest {
                     .contains("holds a continuous backup");
             try (RealServer first = RealServer.withSmallSegmentsIn(home.resolve("first"))) {
                 assertThat(run(backupOf(first)).err()).contains("--take-over");
-                succeed(backupOf(first) + " --take-over");
+                succeed(backupOf(first) + " --take-over --yes");
             }
             assertThat(run(backupOf(server) + " --follow").err()).contains("owns the target");
         }

@@ -37,7 +37,7 @@ final class CorruptPartitionBackupTest {
     private int copies;
 
     @ParameterizedTest
-    @CsvSource({"'', --keep=1", "--take-over, ''", "--take-over, --fold-bytes=1"})
+    @CsvSource({"'', --keep=1", "--take-over --yes, ''", "--take-over, --fold-bytes=1"})
     void acceptedLoss_endsTheLag(String first, String later) throws IOException {
         call("live", "EAPPEND ada E a0", "EAPPEND bob E b0");
         backUp(0, first);
@@ -70,10 +70,10 @@ final class CorruptPartitionBackupTest {
         "'', true, false",
         "'', false, true",
         "'', false, false",
-        "--take-over, true, true",
-        "--take-over, true, false",
-        "--take-over, false, true",
-        "--take-over, false, false"
+        "--take-over --yes, true, true",
+        "--take-over --yes, true, false",
+        "--take-over --yes, false, true",
+        "--take-over --yes, false, false"
     })
     void lossOfBackedUpEvents_keepsTheBackupConsistent(
             String first, boolean isSealed, boolean endsInLoss) throws IOException {
@@ -102,7 +102,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', true", "'', false", "--take-over, true", "--take-over, false"})
+    @CsvSource({"'', true", "'', false", "--take-over --yes, true", "--take-over, false"})
     void erasureAfterAnAcceptedLoss_coversTheCopiesOfLostEvents(String option, boolean losesFirst)
             throws IOException {
         call(
@@ -127,7 +127,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', ''", "--take-over, ''", "--take-over, --fold-bytes=1"})
+    @CsvSource({"'', ''", "--take-over --yes, ''", "--take-over, --fold-bytes=1"})
     void erasureAfterTheCorruptEvent_isApplied(String first, String later) throws IOException {
         call(
                 "live",
@@ -169,7 +169,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', true", "'', false", "--take-over, true"})
+    @CsvSource({"'', true", "'', false", "--take-over --yes, true"})
     void lostListOfLaggingPartitions_isReported(String option, boolean isDeleted)
             throws IOException {
         call("live", "EAPPEND bob E b0");
@@ -222,7 +222,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "--take-over"})
+    @ValueSource(strings = {"", "--take-over --yes"})
     void erasureUpToTheEnd_coversEventsWhoseVersionsAreLost(String option) throws IOException {
         call(
                 "live",
@@ -250,13 +250,13 @@ final class CorruptPartitionBackupTest {
     void erasureUpToTheEnd_afterATakeover_coversOnlyEarlierEventsOfTheOldStore()
             throws IOException {
         call("live", "EAPPEND ada E secret", "EAPPEND eve E secret", "EERASE eve - +");
-        String fork = selectorOf(backUp(0, "--take-over"));
+        String fork = selectorOf(backUp(0, "--take-over --yes"));
         call("live", "EAPPEND ada E secret", "EAPPEND bob E secret", "EAPPEND eve E returned");
         String abandoned = selectorOf(backUp(0, ""));
         replaceLiveWith(restore(0, fork));
         call("live", "EERASE ada - +", "EERASE bob - +");
 
-        assertThat(backUp(0, "--take-over").err()).isEmpty();
+        assertThat(backUp(0, "--take-over --yes").err()).isEmpty();
 
         assertThat(run(0, "restore target --dir noted " + abandoned).err())
                 .contains("except that an erasure up to +");
@@ -275,7 +275,7 @@ final class CorruptPartitionBackupTest {
                 "EAPPEND bob E secret",
                 "EAPPEND eve E kept",
                 "EAPPEND eve E secret");
-        backUp(0, "--take-over");
+        backUp(0, "--take-over --yes");
         String survivor = restore(0, "");
         call(
                 "live",
@@ -289,7 +289,7 @@ final class CorruptPartitionBackupTest {
         replaceLiveWith(survivor);
         call("live", "EAPPEND ada E newer", "EAPPEND bob E later");
 
-        String[] commands = erasuresIn(backUp(0, "--take-over"));
+        String[] commands = erasuresIn(backUp(0, "--take-over --yes"));
 
         assertThat(commands).hasSize(3);
         for (Path manifest : older) {
@@ -301,9 +301,9 @@ final class CorruptPartitionBackupTest {
                 .contains("kept", "newer", "later")
                 .doesNotContain("secret");
         replaceLiveWith(restore(0, "--as-it-was"));
-        assertThat(erasuresIn(backUp(1, "--take-over"))).isEqualTo(commands);
+        assertThat(erasuresIn(backUp(1, "--take-over --yes"))).isEqualTo(commands);
         call("live", commands);
-        assertThat(erasuresIn(backUp(0, "--take-over"))).isEmpty();
+        assertThat(erasuresIn(backUp(0, "--take-over --yes"))).isEmpty();
         assertThat(stateOf("live").toString())
                 .contains("kept", "newer", "later")
                 .doesNotContain("secret");
@@ -315,7 +315,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "--take-over"})
+    @ValueSource(strings = {"", "--take-over --yes"})
     void lostTombstone_staysAppliedInTheBackup(String option) throws IOException {
         call("live", "EAPPEND ada E secret", "EERASE ada - +", "EAPPEND ada E later");
         backUp(0, option);
@@ -333,20 +333,20 @@ final class CorruptPartitionBackupTest {
     @Test
     void takeover_listsTheErasureOfOnlyADeadlineSeparately() throws IOException {
         call("live", "ELATER +1h ada Expired secret");
-        backUp(0, "--take-over");
+        backUp(0, "--take-over --yes");
         String survivor = restore(0, "");
         call("live", "EERASE ada - +");
         backUp(0, "");
         replaceLiveWith(survivor);
 
-        CommandLineResult takeover = backUp(0, "--take-over");
+        CommandLineResult takeover = backUp(0, "--take-over --yes");
 
         assertThat(erasuresIn(takeover)).isEmpty();
         assertThat(takeover.err()).contains("only if ada still has no events", "EERASE ada - +");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "--take-over"})
+    @ValueSource(strings = {"", "--take-over --yes"})
     void erasureOfALostStream_needsItsKey_andIsNamedIfSkipped(String option) throws IOException {
         call(
                 "live",
@@ -372,16 +372,16 @@ final class CorruptPartitionBackupTest {
     @Test
     void takeover_keepsTheSavedErasuresOfALaggingPartition() throws IOException {
         call("live", "EAPPEND bob E " + LOST, "EAPPEND ada E secret", LARGE, LARGE, LARGE);
-        backUp(0, "--take-over");
+        backUp(0, "--take-over --yes");
         String survivor = restore(0, "");
         String second = restore(0, "");
         call("live", "EERASE ada - +");
         backUp(0, "");
         replaceLiveWith(survivor);
-        assertThat(erasuresIn(backUp(0, "--take-over"))).hasSize(1);
+        assertThat(erasuresIn(backUp(0, "--take-over --yes"))).hasSize(1);
         replaceLiveWith(second);
         corrupt();
-        assertThat(backUp(1, "--take-over").err()).contains("partition 0 lags");
+        assertThat(backUp(1, "--take-over --yes").err()).contains("partition 0 lags");
         run(0, "repair --accept-loss --yes --dir live");
 
         backUp(0, "");
@@ -392,7 +392,7 @@ final class CorruptPartitionBackupTest {
     @Test
     void takeover_findsErasuresThatOnlyAnOlderHistoryHolds() throws IOException {
         call("live", "EAPPEND eve E kept");
-        backUp(0, "--take-over");
+        backUp(0, "--take-over --yes");
         String early = restore(0, "");
         call("live", "EAPPEND ada E secret");
         backUp(0, "");
@@ -401,10 +401,10 @@ final class CorruptPartitionBackupTest {
         backUp(0, "");
         replaceLiveWith(early);
         call("live", "EAPPEND ada E other");
-        assertThat(erasuresIn(backUp(0, "--take-over"))).isEmpty();
+        assertThat(erasuresIn(backUp(0, "--take-over --yes"))).isEmpty();
         replaceLiveWith(late);
 
-        assertThat(erasuresIn(backUp(0, "--take-over"))).hasSize(1);
+        assertThat(erasuresIn(backUp(0, "--take-over --yes"))).hasSize(1);
 
         assertThat(stateOf(restore(0, "")).toString()).contains("kept").doesNotContain("secret");
     }
@@ -412,14 +412,14 @@ final class CorruptPartitionBackupTest {
     @Test
     void takeover_checksALaggingPartitionWhenItCatchesUp() throws IOException {
         call("live", "EAPPEND bob E " + LOST, "EAPPEND ada E secret", LARGE, LARGE, LARGE);
-        backUp(0, "--take-over");
+        backUp(0, "--take-over --yes");
         String survivor = restore(0, "");
         call("live", "EERASE ada - +");
         backUp(0, "");
         replaceLiveWith(survivor);
         run(0, "backup files --dir live");
         corrupt();
-        assertThat(backUp(1, "--take-over").err()).contains("cannot check");
+        assertThat(backUp(1, "--take-over --yes").err()).contains("cannot check");
         run(0, "repair --from files --yes --dir live");
 
         assertThat(erasuresIn(backUp(0, ""))).hasSize(1);
@@ -465,7 +465,7 @@ final class CorruptPartitionBackupTest {
 
     /** 0.5.0 reads manifests up to version 5, and entries with an upper-case kind. */
     @ParameterizedTest
-    @ValueSource(strings = {"", "--take-over"})
+    @ValueSource(strings = {"", "--take-over --yes"})
     void laggingBackup_hasAFormatThatOlderReleasesReject(String option) throws IOException {
         call("live", "EAPPEND ada E " + LOST, LARGE, LARGE, LARGE);
         corrupt();

@@ -62,7 +62,7 @@ final class StoreCommandsExpiryTest {
         run("backup", "target", "--dir", "data");
 
         assertThat(run("restore", "target", "--dir", "with"))
-                .contains("Pending deadlines: 3; overdue: 2.", "deadlines.enabled = false");
+                .contains("Pending deadlines: 3; overdue: 2.", "ERESTORE DEADLINES");
     }
 
     @Test

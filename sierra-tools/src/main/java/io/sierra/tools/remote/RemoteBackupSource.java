@@ -305,6 +305,11 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
         return reply instanceof RespValue.Bool(boolean isSealed) && isSealed;
     }
 
+    /** Returns true if the store rejects appends after a takeover. */
+    public boolean isSealed() throws IOException {
+        return seal(Instant.EPOCH); // no takeover has this time, so the store does not change
+    }
+
     /** Returns an id that differs between a store and each of its restored copies. */
     public UUID history() {
         return history;

@@ -41,6 +41,13 @@ final class TakeoverConfirmation {
         if (owner.isEmpty()) {
             return;
         }
+        if (source.isSealed()) { // otherwise neither store would accept appends
+            throw new CommandFailedException(
+                    "cannot take over "
+                            + location
+                            + ": the store is sealed, because another store has replaced it. If"
+                            + " that takeover was a mistake, run ERESTORE UNSEAL first");
+        }
         err.printf(
                 isRelated
                         ? "This takeover seals the old store: when its backup next reaches %s, that"
