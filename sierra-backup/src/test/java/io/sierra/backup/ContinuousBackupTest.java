@@ -25,6 +25,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
@@ -916,7 +917,10 @@ final class ContinuousBackupTest {
             MemoryDevice again = new MemoryDevice();
             restoreInto(again, point, PostBackupDeletionPolicy.ALL);
             try (DeletionFixture earlier = new DeletionFixture(again)) {
-                assertThat(earlier.end()).as("with the tombstone").isEqualTo(store.end() + 1);
+                SequenceJumps jumps = earlier.store.engine().reader().jumps(0);
+                assertThat(jumps.countBefore(earlier.end()))
+                        .as("with the tombstone")
+                        .isEqualTo(store.end() + 1);
             }
         }
     }

@@ -37,6 +37,7 @@ import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.LostEventRange;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
@@ -49,6 +50,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -716,7 +718,7 @@ public final class ExpiryBackupRestoreTest {
 
             assertThat(stateOf(device)).as("%s", frame).isEqualTo(state);
             try (DeletionFixture store = new DeletionFixture(device)) {
-                assertThatThrownBy(() -> backUpEventsToNewTarget(store))
+                assertThatThrownBy(() -> backUpWithoutLossesToNewTarget(store))
                         .hasMessageContaining("an accepted data loss");
             }
         }
@@ -747,8 +749,15 @@ public final class ExpiryBackupRestoreTest {
         assertVerifies(device);
     }
 
-    private static void backUpEventsToNewTarget(DeletionFixture source) throws IOException {
-        new ExpiryBackupRestoreTest().backUpEvents(source, source.end());
+    private static void backUpWithoutLossesToNewTarget(DeletionFixture source) throws IOException {
+        ServerSource server =
+                new ServerSource(source.store) {
+                    @Override
+                    public @Nullable LostEventRange lost(int partitionId, long sequence) {
+                        return null;
+                    }
+                };
+        new ExpiryBackupRestoreTest().backUpEvents(server, source.end());
     }
 
     @Test

@@ -208,10 +208,26 @@ final class UncommittedEntryBackupTest {
 
     @Test
     void restoredStore_continuesTheTarget() throws IOException {
-        MemoryDevice restored = restore(backUp(replicaAfter("^a.xyz"), STOPPED));
+        Backup.Result partial = backUp(replicaAfter("^a.xyz"), STOPPED);
+        MemoryDevice restored = new MemoryDevice();
+        try (BackupTarget open = BackupTarget.open(target)) {
+            DirectRestore.restoreKeepingSequences(open, partial.manifest(), restored);
+        }
         var _ = ReplicaHistory.eventsAfter(restored, "bc.");
 
         assertThat(eventsIn(restore(backUp(restored, confirmed(3))))).isEqualTo("abc");
+    }
+
+    @Test
+    void restoredStoreWithAJump_continuesTheTarget() throws IOException {
+        MemoryDevice restored = restore(backUp(replicaAfter("^a.xyz"), STOPPED));
+        long end;
+        try (DeletionFixture store = new DeletionFixture(restored)) {
+            store.append("b");
+            end = store.end();
+        }
+
+        assertThat(eventsIn(restore(backUp(restored, confirmed(end))))).isEqualTo("ab");
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.sierra.storage.segment.ValidFrameFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -28,10 +29,12 @@ final class CommonHistoryFinder {
     private static final String PATH = TombstoneSpool.PATH + "-fingerprints";
     private static final int PAGE_EVENTS = 256;
 
-    /** Space is allocated in extents, because an accepted loss can skip trillions of sequences. */
+    /** Space is allocated in extents, because a jump or a loss can skip trillions of sequences. */
     private static final int EXTENT_EVENTS = 1 << 16;
 
     private record Extent(int partitionId, long number) {}
+
+    private record Jump(int partitionId, long firstSequence, long endSequence) {}
 
     private record Page(long offset, ByteBuffer fingerprints) {}
 
@@ -67,6 +70,8 @@ final class CommonHistoryFinder {
                             ours.endOf(id),
                             lagging.contains(id) ? Long.MAX_VALUE : theirs.endOf(id));
         }
+        Set<Jump> ourJumps = new HashSet<>();
+        Set<Jump> theirJumps = new HashSet<>();
         try (DeviceFile file = device.create(PATH)) {
             for (SegmentCopy copy : restored.segments()) {
                 walk(
@@ -74,6 +79,7 @@ final class CommonHistoryFinder {
                         restored.idOf(copy).dataFile(),
                         restored,
                         copy,
+                        ourJumps,
                         (id, sequence, fingerprint) ->
                                 slot(file, id, sequence).putLong(fingerprint));
             }
@@ -83,6 +89,7 @@ final class CommonHistoryFinder {
                         copy.file(),
                         base,
                         copy,
+                        theirJumps,
                         (id, sequence, fingerprint) -> {
                             long own = slot(file, id, sequence).getLong();
                             if (own == fingerprint) {
@@ -94,6 +101,18 @@ final class CommonHistoryFinder {
             }
         }
         device.delete(PATH);
+        endAtUnsharedJumps(ourJumps, theirJumps);
+        endAtUnsharedJumps(theirJumps, ourJumps);
+    }
+
+    /** A jump that only one store has separates the stores, unless shared events follow it. */
+    private void endAtUnsharedJumps(Set<Jump> jumps, Set<Jump> others) {
+        for (Jump jump : jumps) {
+            int id = jump.partitionId;
+            if (!others.contains(jump) && jump.firstSequence >= sharedEnds[id]) {
+                distinctStarts[id] = Math.min(distinctStarts[id], jump.firstSequence);
+            }
+        }
     }
 
     private void walk(
@@ -101,6 +120,7 @@ final class CommonHistoryFinder {
             String path,
             BackupManifest backup,
             SegmentCopy copy,
+            Set<Jump> jumps,
             EventVisitor visitor)
             throws IOException {
         if (!device.exists(path)) {
@@ -112,6 +132,13 @@ final class CommonHistoryFinder {
                         copy.lengthBytes())) {
             FrameReader frame = frames.frame();
             while (frames.nextValid()) {
+                if (frame.isJump()) {
+                    jumps.add(
+                            new Jump(
+                                    frame.partitionId(),
+                                    frame.firstSequence(),
+                                    frame.endSequence()));
+                }
                 while (frame.kind().hasEvents()
                         && frame.nextEvent()
                         && frame.partitionSequence() < distinctStarts[frame.partitionId()]) {

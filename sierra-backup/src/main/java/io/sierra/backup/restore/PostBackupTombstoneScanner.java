@@ -22,9 +22,11 @@ import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TombstonePayload;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SequenceJump;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,6 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
@@ -107,13 +111,26 @@ public final class PostBackupTombstoneScanner {
      * @param records the tombstones, and the kinds of snapshot stored after the restored backup
      * @param firstSequences the lowest sequence of any entry, by partition id
      * @param fingerprints the last event up to {@link #lastSequences}, by partition id
+     * @param jumps the jumps of restores, by partition id and first sequence
      */
     private record ScanResult(
             TombstoneSpool.Selection records,
             Map<Integer, Long> firstSequences,
-            Map<Integer, LocatedFingerprint> fingerprints) {
+            Map<Integer, LocatedFingerprint> fingerprints,
+            Map<Integer, SortedMap<Long, SequenceJump>> jumps) {
         ScanResult() {
-            this(new TombstoneSpool.Selection(), new HashMap<>(), new HashMap<>());
+            this(new TombstoneSpool.Selection(), new HashMap<>(), new HashMap<>(), new HashMap<>());
+        }
+
+        void addJump(int partitionId, SequenceJump jump) {
+            jumps.computeIfAbsent(partitionId, _ -> new TreeMap<>())
+                    .put(jump.firstSequence(), jump);
+        }
+
+        /** Returns the last sequence up to the given one that is in no jump, or -1. */
+        long lastOutsideJumps(int partitionId, long sequence) {
+            SortedMap<Long, SequenceJump> found = jumps.getOrDefault(partitionId, new TreeMap<>());
+            return new SequenceJumps(List.copyOf(found.values())).skipBackward(sequence + 1) - 1;
         }
 
         /** Discards the data of uncommitted entries that a replica's new entry replaces. */
@@ -239,7 +256,7 @@ public final class PostBackupTombstoneScanner {
             isTakeoverTrimmed =
                     !isTakeoverCorrupt
                             && points.isTakeoverBetween(manifest, later)
-                            && !reachesAllLastEvents(theirs);
+                            && !reachesAllLastEvents(theirs, /* trustsSharedFiles= */ true);
         }
         if (isFolded && !problems.isEmpty()) {
             problems.clear();
@@ -250,7 +267,8 @@ public final class PostBackupTombstoneScanner {
         scanDeltas(later, theirs);
         BackupManifest start = Objects.requireNonNullElse(chainStart, later);
         if (theirs.records.isEmpty()
-                || ((!isTakeoverCorrupt || reachesAllLastEvents(theirs))
+                || ((!isTakeoverCorrupt
+                                || reachesAllLastEvents(theirs, /* trustsSharedFiles= */ false))
                         && !isTakeoverTrimmed
                         && continuesRestoredBackup(start)
                         && continuesRestoredBackup(later))) {
@@ -267,11 +285,23 @@ public final class PostBackupTombstoneScanner {
         problems.clear();
     }
 
-    private boolean reachesAllLastEvents(ScanResult scanned) {
-        return scanned.fingerprints.values().stream()
-                .map(LocatedFingerprint::position)
-                .collect(Collectors.toMap(EventPosition::partitionId, EventPosition::sequence))
-                .equals(lastSequences);
+    /**
+     * Returns true if a later backup has an event at the end of each restored partition.
+     *
+     * @param trustsSharedFiles true if the sequences before the scanned entries are in files that
+     *     both backups share, because no scanned file was corrupt
+     */
+    private boolean reachesAllLastEvents(ScanResult scanned, boolean trustsSharedFiles) {
+        for (Map.Entry<Integer, Long> end : lastSequences.entrySet()) {
+            int id = end.getKey();
+            long last = scanned.lastOutsideJumps(id, end.getValue());
+            long sharedEnd = trustsSharedFiles ? scanned.firstSequences.getOrDefault(id, 0L) : 0;
+            LocatedFingerprint found = scanned.fingerprints.get(id);
+            if (last >= sharedEnd && (found == null || found.position.sequence != last)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void addIfShared(
@@ -408,8 +438,14 @@ public final class PostBackupTombstoneScanner {
 
     /** Returns true if {@code later} continues the restored backup, allowing for corruption. */
     private boolean continuesRestoredBackup(BackupManifest later) throws IOException {
-        Map<Integer, LocatedFingerprint> theirs = scanUnshared(later, manifest).fingerprints;
+        ScanResult theirs = scanUnshared(later, manifest);
         Map<Integer, LocatedFingerprint> ours = scanUnshared(manifest, later).fingerprints;
+        for (LocatedFingerprint our : ours.values()) {
+            EventPosition last = our.position;
+            if (theirs.lastOutsideJumps(last.partitionId, last.sequence) < last.sequence) {
+                return false; // the other store was restored without this event
+            }
+        }
         Map<Integer, Long> ends = new HashMap<>();
         later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
         // A cluster node deletes the partitions that have moved to other nodes.
@@ -422,7 +458,7 @@ public final class PostBackupTombstoneScanner {
                         .filter(last -> !lagging.contains(last.getKey()))
                         .filter(last -> !isReplica || ends.getOrDefault(last.getKey(), -1L) >= 0)
                         .anyMatch(last -> ends.getOrDefault(last.getKey(), -1L) < last.getValue());
-        for (LocatedFingerprint their : theirs.values()) {
+        for (LocatedFingerprint their : theirs.fingerprints.values()) {
             LocatedFingerprint our = ours.get(their.position.partitionId);
             EventFingerprint fingerprint =
                     our != null && our.position.equals(their.position)
@@ -498,6 +534,8 @@ public final class PostBackupTombstoneScanner {
                 scanned.firstSequences.forEach(all::onEntry);
                 all.records.addAll(scanned.records);
                 all.fingerprints.putAll(scanned.fingerprints);
+                scanned.jumps.forEach(
+                        (id, jumps) -> jumps.values().forEach(jump -> all.addJump(id, jump)));
             }
         }
         IntToLongFunction firstOmitted = backup.firstOmittedSequences();
@@ -524,6 +562,10 @@ public final class PostBackupTombstoneScanner {
                     scanned.onEntry(entry.partitionId(), entry.firstSequence());
                     if (entry.kind().hasEvents()) {
                         scanFrame(entry, scanned);
+                    } else if (entry.isJump()) {
+                        scanned.addJump(
+                                entry.partitionId(),
+                                new SequenceJump(entry.firstSequence(), entry.endSequence()));
                     }
                 } else if (damage != null && !manifest.segments().contains(copy)) {
                     problems.add(damage.problem());

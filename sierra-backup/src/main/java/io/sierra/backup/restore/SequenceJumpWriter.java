@@ -22,7 +22,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -43,44 +42,43 @@ record SequenceJumpWriter(Device device, BackupManifest manifest, Duration age) 
         if (!device.exists(segment.dataFile())) {
             return;
         }
-        List<LostEntries> jumps = endsIn(last).stream().map(this::jumpAfter).toList();
-        if (jumps.isEmpty()) {
-            return;
+        List<Integer> ids = manifest.store().partitioning().partitionsOf(last.bucketId());
+        LogWalk logs = new LogWalk(ids, new LogWalk.Listener() {});
+        long end;
+        try (FrameWalk frames =
+                FrameWalk.ofNewest(
+                        ValidFrameFinder.inQuietFile(
+                                segment, device.openForReading(segment.dataFile())))) {
+            logs.read(frames);
+            if (frames.hasLostItsEnd()) {
+                return;
+            }
+            end = frames.fileOffset();
         }
+        List<LostEntries> jumps =
+                ids.stream()
+                        .filter(logs::isWhole)
+                        .map(logs::positionOf)
+                        .map(this::jumpAfter)
+                        .toList();
+        if (!jumps.isEmpty()) {
+            write(jumps, segment, end);
+        }
+    }
+
+    private void write(List<LostEntries> jumps, SegmentId segment, long start) throws IOException {
         try (DeviceFile file = device.open(segment.dataFile())) {
             SegmentHeader header = SegmentHeader.read(file, segment);
             long sequences = jumps.stream().mapToLong(LostEntries::numbers).sum();
-            ByteBuffer frames = encode(jumps, segment, last.lengthBytes());
-            long end = last.lengthBytes() + frames.remaining();
+            ByteBuffer frames = encode(jumps, segment, start);
+            long end = start + frames.remaining();
             file.write(header.withJumps(sequences).encode(), 0);
-            file.write(frames, last.lengthBytes());
+            file.write(frames, start);
             file.setSize(end + FrameEncoder.lengthOfEmpty()); // see RestoredOpenSegment.pad
             file.sync();
         } catch (CorruptSegmentException _) {
             // Without its header, all partitions of the bucket are offline.
         }
-    }
-
-    private List<Position> endsIn(SegmentCopy last) throws IOException {
-        SegmentId segment = manifest.idOf(last);
-        List<Integer> ids = manifest.store().partitioning().partitionsOf(last.bucketId());
-        LogWalk logs = new LogWalk(ids, new LogWalk.Listener() {});
-        try (FrameWalk frames =
-                FrameWalk.upTo(
-                        new ValidFrameFinder(segment, device.openForReading(segment.dataFile())),
-                        last.lengthBytes())) {
-            logs.read(frames);
-            if (frames.hasLostItsEnd()) {
-                return List.of();
-            }
-        }
-        List<Position> ends = new ArrayList<>();
-        for (int id : ids) {
-            if (logs.isWhole(id)) {
-                ends.add(logs.positionOf(id));
-            }
-        }
-        return ends;
     }
 
     private LostEntries jumpAfter(Position end) {

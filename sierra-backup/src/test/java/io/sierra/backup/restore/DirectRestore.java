@@ -51,10 +51,35 @@ public final class DirectRestore {
             PostBackupDeletionPolicy deletions,
             Instant until)
             throws IOException {
+        return restore(
+                source, manifest, device, listener, deletions, until, RestoreSettings.DEFAULT);
+    }
+
+    /** Applies all later deletions, and omits the jumps. */
+    public static void restoreKeepingSequences(
+            BackupTarget source, BackupManifest manifest, Device device) throws IOException {
+        restore(
+                source,
+                manifest,
+                device,
+                BackupListener.NONE,
+                PostBackupDeletionPolicy.ALL,
+                Instant.EPOCH,
+                RestoreSettings.DEFAULT.keepingSequences());
+    }
+
+    private static RestoreResult restore(
+            BackupTarget source,
+            BackupManifest manifest,
+            Device device,
+            BackupListener listener,
+            PostBackupDeletionPolicy deletions,
+            Instant until,
+            RestoreSettings settings)
+            throws IOException {
         boolean isStandby = BackupDirectoryLayout.isStandby(device);
         RestoreAttempt attempt =
-                new RestoreAttempt(
-                        source, manifest, device, listener, deletions, RestoreSettings.DEFAULT);
+                new RestoreAttempt(source, manifest, device, listener, deletions, settings);
         try {
             RestoreResult result =
                     attempt.run(
