@@ -1,7 +1,7 @@
 package io.sierra.backup;
 
-import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.backup.targets.BackupId;
+import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.backup.targets.ObjectChecksum;
 import io.sierra.backup.targets.ObjectStore;
 import java.io.IOException;

@@ -1,7 +1,5 @@
 package io.sierra.backup;
 
-import io.sierra.storage.segment.LostEventRange;
-import org.jspecify.annotations.Nullable;
 import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
 import static io.sierra.storage.DeletionFixture.ENDED;
 import static io.sierra.storage.DeletionFixture.KEPT;

@@ -1,7 +1,5 @@
 package io.sierra.backup.continuous;
 
-import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.backup.LostEventsInBackupException;
 import io.sierra.backup.Backup;
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.BackupManifest;
@@ -14,10 +12,12 @@ import io.sierra.backup.DeltaLog;
 import io.sierra.backup.DeltasSinceRestore;
 import io.sierra.backup.DivergedStoreException;
 import io.sierra.backup.EventBackup;
+import io.sierra.backup.LostEventsInBackupException;
 import io.sierra.backup.UndoneErasureTracker;
 import io.sierra.backup.targets.BackupId;
 import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.segment.CorruptSegmentException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -144,7 +144,10 @@ final class DeltaChainStarter {
             try {
                 base = read(restored.manifest(), restored.heads(), /* rereads= */ false);
                 restored.verifyRewrittenFiles(target, base.manifest());
-            } catch (DivergedStoreException | CorruptBackupTargetException | CorruptSegmentException | LostEventsInBackupException e) {
+            } catch (DivergedStoreException
+                    | CorruptBackupTargetException
+                    | CorruptSegmentException
+                    | LostEventsInBackupException e) {
                 listener.notReused(String.valueOf(e.getMessage()));
                 return Optional.empty();
             }

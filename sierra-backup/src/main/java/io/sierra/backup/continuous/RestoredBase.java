@@ -1,10 +1,7 @@
 package io.sierra.backup.continuous;
 
-import java.util.HashMap;
-import java.util.Map;
-import io.sierra.backup.BackupManifest.SegmentCopy;
-import java.util.Set;
 import io.sierra.backup.BackupManifest;
+import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.BackupPositions;
 import io.sierra.backup.BackupTarget;
 import io.sierra.backup.DeltaChain;
@@ -14,8 +11,11 @@ import io.sierra.backup.targets.BackupId;
 import io.sierra.backup.targets.CorruptBackupTargetException;
 import io.sierra.storage.meta.RestoreOrigin;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The base from which a store was restored. The store's takeover reuses the files of this base, and

@@ -1,6 +1,5 @@
 package io.sierra.backup.restore;
 
-import java.util.regex.Pattern;
 import static io.sierra.protocol.id.SystemStreamKind.Names.LOGIN_REQUIRED;
 import static io.sierra.protocol.id.SystemStreamKind.Names.USER_DELETED;
 import static io.sierra.protocol.id.SystemStreamKind.Names.USER_SET;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**

@@ -1,35 +1,36 @@
 package io.sierra.backup.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.UUID;
+
+import io.sierra.backup.BackupListener;
+import io.sierra.backup.BackupTarget;
+import io.sierra.backup.BackupTargetLocation;
+import io.sierra.backup.EventBackup;
+import io.sierra.backup.ExpiryBackupRestoreTest;
+import io.sierra.backup.FaultyObjectStore;
+import io.sierra.backup.continuous.ContinuousBackup;
+import io.sierra.backup.continuous.ContinuousBackupOptions;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestOptions;
+import io.sierra.storage.TestStore;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import io.sierra.storage.StoreOptions;
-import io.sierra.storage.meta.StoreMetadata;
-import java.util.Set;
-import io.sierra.storage.meta.RestoreStateFile;
-import io.sierra.storage.meta.RestoreOrigin;
-import java.nio.file.Path;
-import java.util.OptionalLong;
-import java.util.Optional;
-import java.util.Objects;
-import io.sierra.storage.io.MemoryDevice;
-import java.util.List;
-import io.sierra.testing.IntegrationTest;
-import java.time.Instant;
-import java.io.IOException;
-import io.sierra.backup.FaultyObjectStore;
-import io.sierra.backup.ExpiryBackupRestoreTest;
-import io.sierra.storage.EventStore;
-import io.sierra.backup.EventBackup;
-import io.sierra.backup.continuous.ContinuousBackupOptions;
-import io.sierra.backup.continuous.ContinuousBackup;
-import io.sierra.backup.BackupTargetLocation;
-import io.sierra.backup.BackupTarget;
-import io.sierra.backup.BackupListener;
-import java.util.Arrays;
-import io.sierra.storage.TestStore;
 
 /** Tests a short takeover of a store with a busy, an idle and an empty partition. */
 @IntegrationTest
@@ -40,7 +41,10 @@ final class IdlePartitionTakeoverTest {
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
     private static final StoreMetadata META =
             StoreMetadata.ofEvents(
-                    new UUID(0x7000, Long.MIN_VALUE), PARTITIONS, 1, StoreOptions.MIN_SEGMENT_BYTES);
+                    new UUID(0x7000, Long.MIN_VALUE),
+                    PARTITIONS,
+                    1,
+                    StoreOptions.MIN_SEGMENT_BYTES);
 
     private Instant now = Instant.parse("2027-01-05T09:00:00Z");
     private final FaultyObjectStore bucket = new FaultyObjectStore(() -> now);
@@ -58,7 +62,8 @@ final class IdlePartitionTakeoverTest {
         List<String> segments =
                 bucket.keys("segments/").stream().filter(key -> key.endsWith(".evts")).toList();
         MemoryDevice restored = restore(location);
-        RestoreOrigin origin = Objects.requireNonNull(new RestoreStateFile(restored).state().origin());
+        RestoreOrigin origin =
+                Objects.requireNonNull(new RestoreStateFile(restored).state().origin());
         bucket.readEnds.clear();
 
         try (EventStore store = EventStore.open(restored, OPTIONS)) {
@@ -71,10 +76,9 @@ final class IdlePartitionTakeoverTest {
         }
         assertThat(segments.subList(0, segments.size() - 1))
                 .hasSizeGreaterThan(2)
-                .allSatisfy(
-                        key ->
-                                assertThat(bucket.readEnds.getOrDefault(key, 0L))
-                                        .isLessThanOrEqualTo(ShortTakeoverTest.HEAD_BYTES));
+                .allSatisfy(key ->
+                        assertThat(bucket.readEnds.getOrDefault(key, 0L))
+                                .isLessThanOrEqualTo(ShortTakeoverTest.HEAD_BYTES));
         try (EventStore store = EventStore.open(restore(location), OPTIONS)) {
             assertThat(TestStore.payloads(store, IDLE)).containsExactly("first");
             assertThat(TestStore.payloads(store, BUSY)).hasSize(12);

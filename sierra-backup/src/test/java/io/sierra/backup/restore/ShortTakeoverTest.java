@@ -1,37 +1,34 @@
 package io.sierra.backup.restore;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.UUID;
-import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Set;
-import io.sierra.storage.segment.SegmentHeader;
-import io.sierra.storage.meta.RestoreStateFile;
-import java.nio.file.Path;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import java.util.Objects;
-import io.sierra.storage.io.MemoryDevice;
-import java.util.Map;
-import java.util.List;
-import io.sierra.testing.IntegrationTest;
-import java.time.Instant;
-import java.io.IOException;
-import java.util.HashMap;
-import io.sierra.backup.ExpiryBackupRestoreTest;
-import java.time.Duration;
-import io.sierra.storage.io.DiskFaultInjector;
-import org.junit.jupiter.api.BeforeEach;
-import io.sierra.backup.BackupListener;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.ArrayList;
-import org.junit.jupiter.api.AfterEach;
 import static io.sierra.backup.restore.StandbyFixture.secretOf;
 import static io.sierra.storage.DeletionFixture.KEPT;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.backup.BackupListener;
+import io.sierra.backup.ExpiryBackupRestoreTest;
 import io.sierra.storage.DeletionFixture.State;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the takeover that builds on the base from which the store was restored. */
 @IntegrationTest
@@ -87,10 +84,9 @@ final class ShortTakeoverTest {
         assertThat(standby.readEvents).isLessThan(5);
         assertThat(segments.subList(0, segments.size() - 1))
                 .hasSizeGreaterThan(3)
-                .allSatisfy(
-                        key ->
-                                assertThat(standby.bucket.readEnds.getOrDefault(key, 0L))
-                                        .isLessThanOrEqualTo(HEAD_BYTES));
+                .allSatisfy(key ->
+                        assertThat(standby.bucket.readEnds.getOrDefault(key, 0L))
+                                .isLessThanOrEqualTo(HEAD_BYTES));
         assertThat(standby.prepare().downloadedSegments()).isLessThanOrEqualTo(2);
         assertThat(standby.promote(NEWEST)).isEqualTo(standby.store.state());
     }
@@ -280,6 +276,8 @@ final class ShortTakeoverTest {
     }
 
     private List<String> segmentKeys() {
-        return standby.bucket.keys("segments/").stream().filter(key -> key.endsWith(".evts")).toList();
+        return standby.bucket.keys("segments/").stream()
+                .filter(key -> key.endsWith(".evts"))
+                .toList();
     }
 }

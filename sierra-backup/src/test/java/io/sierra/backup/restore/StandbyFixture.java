@@ -1,7 +1,5 @@
 package io.sierra.backup.restore;
 
-import io.sierra.storage.meta.RestoreStateFile;
-import io.sierra.storage.meta.RestoreOrigin;
 import static io.sierra.backup.restore.RestoreFixture.COLD;
 import static io.sierra.storage.DeletionFixture.KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,6 +23,8 @@ import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreOrigin;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.sierra.backup.restore;
 
-import io.sierra.backup.ExpiryBackupRestoreTest;
 import static io.sierra.backup.restore.StandbyFixture.secretOf;
 import static io.sierra.storage.DeletionFixture.ENDED;
 import static io.sierra.storage.DeletionFixture.TRIMMED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.backup.ExpiryBackupRestoreTest;
 import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.bucket.ArchiveGracePeriod;

@@ -102,7 +102,8 @@ final class CloneNode implements CloneClusterView {
                 .isEqualTo(CloneInstaller.clockStateOf(donor.disk));
         assertThat(disk.list("")).contains("clone-id").doesNotContain(CloneStagingDirectory.PATH);
         assertThat(service.isPending()).isFalse();
-        assertThat(CheckFindingRecorder.ofVerify(disk.copy().withMountsOf(disk)).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk.copy().withMountsOf(disk)).findings)
+                .isEmpty();
     }
 
     void assertHasFallenBack() throws IOException {

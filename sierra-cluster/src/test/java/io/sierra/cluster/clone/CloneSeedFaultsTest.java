@@ -1,14 +1,14 @@
 package io.sierra.cluster.clone;
 
-import io.sierra.storage.clone.Seed;
-import io.sierra.testing.SampledTest;
-import io.sierra.storage.io.MemoryDevice;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.storage.io.FaultyDevice;
-import io.sierra.storage.io.DiskFaultInjector;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.clone.SeedFixture.Storage;
+import io.sierra.storage.clone.Seed;
+import io.sierra.storage.io.DiskFaultInjector;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,23 +1,23 @@
 package io.sierra.cluster.clone;
 
-import static org.assertj.core.api.Assertions.assertThatIOException;
-import io.sierra.storage.segment.SegmentId;
-import io.sierra.storage.clone.Seed;
-import io.sierra.storage.clone.RestoredSegmentChecksums;
-import io.sierra.cluster.routing.MessageReader;
-import io.sierra.storage.io.MemoryDevice;
-import java.util.Map;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.storage.bucket.BucketDirectorySwap;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.sierra.cluster.clone.SeedFixture.Storage;
+import io.sierra.cluster.routing.MessageReader;
 import io.sierra.storage.CloneFixture;
 import io.sierra.storage.DiskContentSearcher;
+import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
+import io.sierra.storage.clone.Seed;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,7 +56,8 @@ final class CloneSeedTest {
         finish(receiver, donor);
 
         assertThat(fetchedSegments(receiver)).containsExactly(4, 5, 4, 5);
-        assertThat(SeedFixture.linkedFilesOf(receiver.disk)).hasSize(ofSeed == Storage.COLD ? 8 : 0);
+        assertThat(SeedFixture.linkedFilesOf(receiver.disk))
+                .hasSize(ofSeed == Storage.COLD ? 8 : 0);
     }
 
     @Test
@@ -296,7 +297,8 @@ final class CloneSeedTest {
     }
 
     private static List<String> filesWithSecret(CloneNode node) throws IOException {
-        List<String> files = new ArrayList<>(DiskContentSearcher.in(node.disk, CloneFixture.SECRET));
+        List<String> files =
+                new ArrayList<>(DiskContentSearcher.in(node.disk, CloneFixture.SECRET));
         files.addAll(
                 DiskContentSearcher.in(SeedFixture.coldStorageOf(node.disk), CloneFixture.SECRET));
         return files;

@@ -1,16 +1,5 @@
 package io.sierra.cluster.clone;
 
-import io.sierra.storage.StoreOptions;
-import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.segment.SegmentId;
-import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.clone.Seed;
-import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.bucket.CommitRule;
-import io.sierra.storage.resources.BulkWritePolicy;
-import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.Backup;
@@ -21,6 +10,17 @@ import io.sierra.backup.restore.Restore;
 import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.backup.restore.StandbyDataDirectory;
 import io.sierra.storage.CloneFixture;
+import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.CommitRule;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.clone.Seed;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.resources.BulkWritePolicy;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -269,7 +269,14 @@ final class CompleteErasureTest {
     }
 
     private Instant addRecoveryPoint() {
-        run("backup", "target", "--address", server.address(), "--take-over", "--yes", "--fold-bytes=1");
+        run(
+                "backup",
+                "target",
+                "--address",
+                server.address(),
+                "--take-over",
+                "--yes",
+                "--fold-bytes=1");
         return Instant.now();
     }
 

@@ -121,7 +121,8 @@ final class BackupOverwriteGuardTest {
         BackupTimestampFiles times = new BackupTimestampFiles(home.resolve("new"));
 
         try (RealServer server = start("new")) {
-            assertThat(succeed("backup log --take-over --yes" + at(server))).doesNotContain("unrelated");
+            assertThat(succeed("backup log --take-over --yes" + at(server)))
+                    .doesNotContain("unrelated");
             succeed("backup log" + at(server));
             assertThat(fail("backup single" + at(server))).contains("move these backups away");
         }

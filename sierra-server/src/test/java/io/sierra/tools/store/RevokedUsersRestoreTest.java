@@ -1,24 +1,24 @@
 package io.sierra.tools.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import io.sierra.storage.StoreOptions;
+
+import io.sierra.server.access.AccessControlOptions;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
-import java.nio.file.Path;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.List;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
-import io.sierra.server.cli.CommandLineResult;
-import org.junit.jupiter.api.BeforeEach;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import io.sierra.server.access.AccessControlOptions;
-import io.sierra.server.testing.RespClient;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a restore does to the users who were changed after its recovery point. */
 @IntegrationTest
@@ -40,7 +40,7 @@ final class RevokedUsersRestoreTest {
         server = start("live", /* password= */ null);
         client = new RespClient(server.address());
         change("ACL SETUSER shop on >leaked ~* +@read");
-        change("ACL SETUSER backup on >backup %R~* %R~$users +@all -@admin +ecut");
+        change("ACL SETUSER backup on nopass %R~* %R~$users +@all -@admin +ecut");
     }
 
     @AfterEach
@@ -160,7 +160,8 @@ final class RevokedUsersRestoreTest {
 
     private String backUp(String options) {
         int port = server.address().getPort();
-        return run("backup target --address 127.0.0.1:%d --user backup %s".formatted(port, options));
+        return run(
+                "backup target --address 127.0.0.1:%d --user backup %s".formatted(port, options));
     }
 
     /** Replaces the original with the restored store, and returns the output of the restore. */
@@ -193,11 +194,14 @@ final class RevokedUsersRestoreTest {
         return RealServer.with(
                 STORE,
                 home.resolve(directory),
-                settings -> settings.access = new AccessControlOptions(password, null, null, false));
+                settings ->
+                        settings.access = new AccessControlOptions(password, null, null, false));
     }
 
     private String run(String line) {
-        CommandLineResult result = CommandLineResult.of(home, Map.of("SIERRA_PASSWORD", "backup"), line.strip().split(" +", -1));
+        CommandLineResult result =
+                CommandLineResult.of(
+                        home,  line.strip().split(" +", -1));
         assertThat(result.exitCode()).as("%s: %s", line, result.err()).isZero();
         return result.out();
     }

@@ -1,23 +1,26 @@
 package io.sierra.tools.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.testing.IntegrationTest;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import io.sierra.server.testing.RealServer;
-import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
-import io.sierra.testing.IntegrationTest;
-import java.io.InputStream;
-import java.io.IOException;
-import io.sierra.server.cli.CommandLineResult;
-import java.io.ByteArrayInputStream;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterEach;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.sierra.server.testing.RespClient;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the confirmation of a takeover, and the seal of the store that the takeover replaces. */
 @IntegrationTest
@@ -119,6 +122,24 @@ final class TakeoverSealTest {
         assertThat(isWritable(old)).isFalse();
         assertThat(call(successor, "ECUT SEAL " + new UUID(1, 1) + " 1")).startsWith("-ERR");
         assertThat(isWritable(successor)).isTrue();
+    }
+
+    @Test
+    void corruptSeal_stopsTheServer_andIsReportedByVerify() throws IOException {
+        backUp(successor, TAKE_OVER, 0);
+        backUp(old, "", 1);
+        old.close();
+        Path file = home.resolve("old").resolve(RestoreStateFile.PATH);
+        Files.writeString(file, Files.readString(file).replace("false", "true"));
+
+        assertThat(run("verify --dir old", 1)).contains("is corrupt: delete the file");
+        assertThatIOException()
+                .isThrownBy(() -> start("old"))
+                .withMessageContaining("is corrupt: delete the file");
+
+        Files.delete(file);
+        old = start("old");
+        assertThat(backUp(old, "", 1)).contains("now sealed");
     }
 
     @Test

@@ -86,7 +86,8 @@ final class DeadlineTableLoader {
     }
 
     /** Returns a table that is nearly up to date. Blocks. */
-    DeadlineTable load(int partitionId, boolean mayUseFile, long heldBeforeMillis) throws IOException {
+    DeadlineTable load(int partitionId, boolean mayUseFile, long heldBeforeMillis)
+            throws IOException {
         DeadlineTable saved = mayUseFile ? read(partitionId, heldBeforeMillis) : null;
         DeadlineTable table = saved != null ? saved : rebuild(partitionId, heldBeforeMillis);
         long start;
@@ -99,7 +100,8 @@ final class DeadlineTableLoader {
     }
 
     /** Loads a table again, but fails at once if a record stream is still unreadable. Blocks. */
-    DeadlineTable reload(int partitionId, ListedStream unreadable, long heldBeforeMillis) throws IOException {
+    DeadlineTable reload(int partitionId, ListedStream unreadable, long heldBeforeMillis)
+            throws IOException {
         requireOpen();
         var _ = PendingDeadline.find(reader, unreadable, watermark(partitionId));
         return load(partitionId, /* mayUseFile= */ false, heldBeforeMillis);

@@ -1,10 +1,5 @@
 package io.sierra.storage.agent;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import io.sierra.storage.meta.RestoreOrigin;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,15 +15,20 @@ import io.sierra.storage.deadline.DeadlineClock;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.RestoreState;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests deadlines with an agent that runs on the test's thread, one round at a time. */
 final class BucketAgentDeadlineTest {
@@ -234,7 +234,8 @@ final class BucketAgentDeadlineTest {
 
     private static RestoreState heldBefore(long restoredAtMillis) {
         return RestoreState.of(
-                new RestoreOrigin(restoredAtMillis, /* recoveryPointMillis= */ 0, /* chain= */ null),
+                new RestoreOrigin(
+                        restoredAtMillis, /* recoveryPointMillis= */ 0, /* chain= */ null),
                 /* holdsDeadlines= */ true);
     }
 

@@ -1,18 +1,20 @@
 package io.sierra.storage.clone;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.sierra.storage.TestOptions;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import io.sierra.storage.bucket.ArchiveOwnerFile;
 import io.sierra.storage.engine.StoreEngine;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.io.IOException;
-import io.sierra.storage.io.FileDevice;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.meta.BackupDirectoryLayout;
-import io.sierra.storage.bucket.ArchiveOwnerFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Tests a seed on a real file system, where an inode identifies the owner of cold files. */
 final class SeedTest {
     @TempDir private Path directory;

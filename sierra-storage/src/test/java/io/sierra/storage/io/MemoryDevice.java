@@ -1,12 +1,12 @@
 package io.sierra.storage.io;
 
-import java.util.Objects;
 import io.sierra.storage.io.MemoryDirectoryTree.RegularFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;

@@ -18,7 +18,8 @@ final class RevokedUserReport {
             out.println("  " + ControlCharacters.escape(commandFor(name, users)));
         }
         if (users.disabled().contains(RevokedUsers.DEFAULT)) {
-            out.println("If access.password is set, omit 'resetpass' and the password for 'default'.");
+            out.println(
+                    "If access.password is set, omit 'resetpass' and the password for 'default'.");
         }
         if (!users.absent().isEmpty()) {
             out.println(

@@ -1,0 +1,69 @@
+package io.sierra.tools.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests which restores hold the restored deadlines. */
+@IntegrationTest
+final class HeldDeadlinesRestoreTest {
+    @TempDir private Path home;
+
+    @ParameterizedTest
+    @CsvSource({
+        "log, false",
+        "log --to-time LAST, false",
+        "log --to-time FIRST, true",
+        "log --drill, true",
+        "single, true"
+    })
+    void restore_holdsDeadlines_unlessItReachesTheNewestContinuousPoint(String what, boolean holds)
+            throws IOException {
+        String first;
+        String last;
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"));
+                RespClient client = new RespClient(server.address())) {
+            String address = " --address 127.0.0.1:" + server.address().getPort();
+            client.call("ELATER", "+1d", "order-1", "Expired");
+            first = recoveryPointIn(run("backup log --take-over" + address));
+            client.call("EAPPEND", "order-2", "Placed");
+            last = recoveryPointIn(run("backup log" + address));
+            run("backup single" + address);
+        }
+
+        String output =
+                run("restore --dir new " + what.replace("FIRST", first).replace("LAST", last));
+
+        assertThat(output.contains("ERESTORE DEADLINES")).isEqualTo(holds);
+        assertThat(holdsDeadlinesAtStart()).isEqualTo(holds);
+        assertThat(holdsDeadlinesAtStart()).as("after the release").isFalse();
+    }
+
+    /** Starts the restored store, and releases its deadlines. */
+    private boolean holdsDeadlinesAtStart() throws IOException {
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("new"));
+                RespClient client = new RespClient(server.address())) {
+            boolean holds = server.node().restoreState().holdsDeadlines();
+            assertThat(client.call("ERESTORE", "DEADLINES")).startsWith("+OK");
+            return holds;
+        }
+    }
+
+    private static String recoveryPointIn(String output) {
+        return output.replaceAll("(?s).*recovery point (\\S+):.*", "$1");
+    }
+
+    private String run(String line) {
+        CommandLineResult result = CommandLineResult.of(home, line.split(" ", -1));
+        assertThat(result.exitCode()).as("%s: %s", line, result.err()).isZero();
+        return result.out();
+    }
+}
