@@ -1,9 +1,9 @@
 package io.sierra.backup.restore;
 
 import io.sierra.backup.BackupListener;
+import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileChecksum;
-import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.sierra.backup.restore;
 
+import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileChecksum;
 import io.sierra.storage.meta.BackupDirectoryLayout;
-import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Map;

@@ -2,13 +2,13 @@ package io.sierra.storage.clone;
 
 import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DevicePath;
 import io.sierra.storage.io.FileChecksum;
 import io.sierra.storage.meta.BackupDirectoryLayout;
-import io.sierra.storage.meta.StandbySegmentRecord;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;

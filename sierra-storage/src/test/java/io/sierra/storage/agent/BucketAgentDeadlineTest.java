@@ -48,7 +48,7 @@ final class BucketAgentDeadlineTest {
             };
     private long millis = 1_750_000_000_000L;
     private long nanos = System.nanoTime();
-    private volatile RestoreState state = RestoreState.INITIAL;
+    private RestoreState state = RestoreState.INITIAL;
     private EventStore store;
     private DeadlineService deadlines;
     private BucketAgent agent;
@@ -249,7 +249,6 @@ final class BucketAgentDeadlineTest {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         do {
             assertThat(System.nanoTime() - deadline).as("timeout").isNegative();
-            Thread.yield();
             round();
         } while (!condition.getAsBoolean());
     }

@@ -76,11 +76,13 @@ final class TakeoverConfirmation {
 
     private void printEventsSince(RestoreOrigin.Chain origin) throws IOException {
         long events = DeltasSinceRestore.read(location.log(), origin).events();
-        err.printf(
-                events == 0
-                        ? "The old store has backed up no events since the restore.%n"
-                        : "WARNING: the old store has backed up %,d events since the restore, which"
-                                + " this store lacks.%n",
-                events);
+        if (events == 0) {
+            err.println("The old store has backed up no events since the restore.");
+        } else {
+            err.printf(
+                    "WARNING: the old store has backed up %,d events since the restore, which this"
+                            + " store lacks.%n",
+                    events);
+        }
     }
 }

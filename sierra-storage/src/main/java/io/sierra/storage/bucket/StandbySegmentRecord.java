@@ -1,13 +1,13 @@
-package io.sierra.storage.meta;
+package io.sierra.storage.bucket;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileChecksum;
+import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Duration;
