@@ -166,8 +166,12 @@ func classify(err error) failureKind {
 
 func classifyReply(reply *Error) failureKind {
 	switch reply.Code {
-	case "ACTORSTOPPED", "CLUSTERDOWN", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN":
+	case "ACTORSTOPPED", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN":
 		return temporary
+	case "CLUSTERDOWN":
+		if !strings.HasPrefix(reply.Message, "this store is sealed") {
+			return temporary
+		}
 	case "QUORUMFAILED", "TIMEOUT", "UNKNOWN", "WRITEERR":
 		return uncertain
 	case "ERR":

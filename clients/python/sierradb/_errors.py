@@ -79,6 +79,7 @@ class RetryTimeoutError(SierraError):
 
 
 _TOO_MANY_CLIENTS = "max number of clients reached"
+_SEALED = "CLUSTERDOWN this store is sealed"
 _NOTHING_DONE = {"ACTORSTOPPED", "CLUSTERDOWN", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN"}
 _OUTCOME_UNKNOWN = {"CONNECTION", "QUORUMFAILED", "TIMEOUT", "UNKNOWN", "WRITEERR"}
 
@@ -133,4 +134,6 @@ def is_retryable(error: SierraError, *, is_write: bool) -> bool:
     """Returns whether to repeat a request unchanged."""
     if isinstance(error, DiskFullError):
         return not is_write
+    if str(error).startswith(_SEALED):
+        return False
     return error.code in _NOTHING_DONE or is_outcome_unknown(error) or str(error) == f"ERR {_TOO_MANY_CLIENTS}"

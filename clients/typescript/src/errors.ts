@@ -103,6 +103,7 @@ export function isOutcomeUnknown(error: SierraError): boolean {
 /** Returns whether the same request can succeed later, or on another node. */
 export function isTransient(error: unknown): error is SierraError {
   if (!(error instanceof SierraError)) return false;
+  if (error.message.startsWith("CLUSTERDOWN this store is sealed")) return false;
   return (
     isOutcomeUnknown(error) ||
     error.message.startsWith("ERR max number of clients") ||

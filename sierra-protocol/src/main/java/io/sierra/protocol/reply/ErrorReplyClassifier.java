@@ -29,4 +29,9 @@ public final class ErrorReplyClassifier {
     public static boolean isDiskFull(String error) {
         return error.startsWith("DBOPFAILED ") && error.contains(APPENDS_RESUME);
     }
+
+    /** Returns true for the only {@code CLUSTERDOWN} that lasts until an operator acts. */
+    public static boolean isSealed(String error) {
+        return error.startsWith("CLUSTERDOWN this store is sealed");
+    }
 }

@@ -168,7 +168,8 @@ public final class ReconnectingClient implements AutoCloseable {
         if (error.message().startsWith(ABORTED)) {
             return isTemporary(new RespValue.Failed(error.message().substring(ABORTED.length())));
         }
-        return ErrorCode.isTemporary(error.code())
+        return (ErrorCode.isTemporary(error.code())
+                        && !ErrorReplyClassifier.isSealed(error.message()))
                 || ErrorCode.isOutcomeUnknown(error.code())
                 || ErrorReplyClassifier.isDiskFull(error.message())
                 || error.message().startsWith(ErrorReplyClassifier.TOO_MANY_CLIENTS);

@@ -300,8 +300,7 @@ public final class RetryingCommandSender implements AutoCloseable {
         String code = new RespValue.Failed(rejection).code();
         if (ErrorReplyClassifier.UNKNOWN_OUTCOME.contains(code)) {
             call.mayHaveExecuted = true;
-        } else if (!ErrorReplyClassifier.TEMPORARY.contains(code)
-                && !hasOvertakenEarlierAppends(call, rejection)) {
+        } else if (!isRetryable(rejection) && !hasOvertakenEarlierAppends(call, rejection)) {
             call.result.completeExceptionally(failureOf(call, code, rejection));
             return;
         }
@@ -345,13 +344,15 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     /** Returns true if the error is permanent on every node. */
     public static boolean isPermanent(String rejection) {
-        return PERMANENT.contains(new RespValue.Failed(rejection).code());
+        return PERMANENT.contains(new RespValue.Failed(rejection).code())
+                || ErrorReplyClassifier.isSealed(rejection);
     }
 
     /** Returns true if a retry may succeed, or find that the first attempt did. */
     public static boolean isRetryable(String rejection) {
         String code = new RespValue.Failed(rejection).code();
-        return ErrorReplyClassifier.TEMPORARY.contains(code)
+        return (ErrorReplyClassifier.TEMPORARY.contains(code)
+                        && !ErrorReplyClassifier.isSealed(rejection))
                 || ErrorReplyClassifier.UNKNOWN_OUTCOME.contains(code);
     }
 

@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.reply.ErrorReplyClassifier;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.List;
@@ -208,6 +209,9 @@ final class ConsumerConnection {
         if (rejection.startsWith("IDCONFLICT")) {
             acknowledge(entry); // the entry is pending again if the group was rewound
             return null;
+        }
+        if (ErrorReplyClassifier.isSealed(rejection)) {
+            throw new RefusedException(rejection); // no fault of the entry
         }
         if (RetryingCommandSender.isRetryable(rejection)) {
             throw new IOException(rejection);
