@@ -1,4 +1,5 @@
 import {element, emptiness, failure} from './dom.js';
+import {MIN_JUMP} from './events.js';
 import {partitionGroupActions} from './group-actions.js';
 import {address} from './place.js';
 import {Repetition} from './repetition.js';
@@ -129,7 +130,12 @@ function follows({streams, partitions, positions = []}) {
 function furthest({lag, positions = []}) {
     const [first] = positions;
     return lag === null ? 'unknown' : !first || lag === 0 ? 'caught up'
-        : `${nameOf(first)}: ${first.next === null ? 'locating the start position' : `${count(first.next)} of ${count(first.end)}`}`;
+        : `${nameOf(first)}: ${progressOf(first)}`;
+}
+
+/** The end of a restored partition is not its number of events. */
+function progressOf({next, end}) {
+    return next === null ? 'locating the start position' : end < MIN_JUMP ? `${count(next)} of ${count(end)}` : `at sequence ${next}`;
 }
 
 /** One that is full waits for the client, who may have forgotten to acknowledge. */

@@ -1,6 +1,9 @@
 import {text} from './resp.js';
 import {redactPasswords} from './system-streams.js';
 
+/** A restore skips at least this many sequences in each partition. */
+export const MIN_JUMP = 1e12;
+
 /** An event of a reply or a push, with the names that docs/reference/protocol.md has. */
 export function eventOf(map) {
     map.stream_id = text(map.stream_id);

@@ -91,7 +91,8 @@ export class HealthView {
             this.#show(fields);
             if (this.#looks++ % LOOKS_PER_COUNT === 0) {
                 await this.#names.look();
-                const deadlines = fields.has('cluster_this_node') && await summarizeDeadlines(this.#session, '').catch(() => null);
+                const deadlines = fields.has('cluster_this_node') && fields.get('restore_holds_deadlines') !== '1' // held ones are not late
+                    && await summarizeDeadlines(this.#session, '').catch(() => null);
                 this.#overdueMillis = deadlines ? Date.now() - deadlines.earliest : 0;
                 this.#show(fields);
             }

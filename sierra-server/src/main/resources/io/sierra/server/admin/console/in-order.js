@@ -1,4 +1,4 @@
-import {pageOf, partitionPageOf} from './events.js';
+import {MIN_JUMP, pageOf, partitionPageOf} from './events.js';
 import {ServerError} from './resp.js';
 import {isListed} from './system-streams.js';
 
@@ -104,7 +104,8 @@ async function searchPage(one, options) {
         return 0;
     }
     reach(one, one.ahead, options.newestFirst);
-    return Math.abs(one.ahead[one.position] - first[one.position]);
+    const distance = Math.abs(one.ahead[one.position] - first[one.position]);
+    return distance < MIN_JUMP ? distance : 0;
 }
 
 async function nextEventOf(one, {newestFirst, filter}) {

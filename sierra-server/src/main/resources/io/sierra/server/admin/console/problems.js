@@ -27,7 +27,13 @@ export function serverProblems(fields) {
     const reasons = [...new Set(numbered(fields, 'bucket_').flatMap(({reason}) => reason ?? []))].join('; ');
     const backupAge = Date.now() - 1000 * number('last_backup_time');
     return [
+        ...inPart('facts', number('sealed') > 0
+            && 'The store is sealed and rejects appends, because a restored store has taken over its backup. Connect to the new store. '
+                + "If the takeover was a mistake, run ERESTORE UNSEAL, and then sierradb backup --take-over with this store's address."),
         ...inPart('partitions',
+            number('restore_awaits_replicas') > 0
+                && 'The store was restored, and each partition rejects appends until a majority of its replicas have its events. '
+                    + 'Start the other nodes. To accept appends with a single copy instead, run ERESTORE ONECOPY.',
             partitions('cluster_partitions_without_leader', 'without a leader. Appends to these partitions fail'),
             partitions('cluster_partitions_without_majority', 'without a quorum'),
             partitions('partitions_failed', nodes.length === 0 ? 'offline' : 'offline on this node'),
@@ -46,6 +52,8 @@ export function serverProblems(fields) {
             number('scrub_findings') > 0 && quoted('scrub_last_finding', 'The scrub found corruption'),
             number('healed_segments') > 0 && `${counted(number('healed_segments'), 'corrupt segment')} healed. The disk may be failing.`,
             quoted('index_last_error', 'Failed to write an index')),
+        ...linked('#/deadlines', [number('restore_holds_deadlines') > 0
+            && 'The deadlines from before the restore are held. Repeat the lost appends that cancel deadlines, and then run ERESTORE DEADLINES.']),
         ...inPart('upkeep',
             number('last_backup_time') === 0 ? nodes.length === 0 && 'The store has no backup.'
                 : backupAge > OLD_BACKUP_MILLIS && `The last backup is older than ${OLD_BACKUP_MILLIS / 3_600_000} hours.`,
