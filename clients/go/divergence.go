@@ -12,8 +12,8 @@ const divergenceTimeout = time.Second
 
 var errCheckpointDiverged = fmt.Errorf("%w from the checkpoint, for example through a restore; %s", ErrDiverged, rebuildAdvice)
 
-// A divergenceCheck asks a store whether it still has the events that a token has passed. A restored store reuses
-// their sequences.
+// A divergenceCheck asks a store whether it still has the events that a token has passed. Positions do not show that,
+// because a restored store may reuse their sequences.
 type divergenceCheck struct {
 	done       chan struct{}
 	isDiverged bool

@@ -125,7 +125,7 @@ func checkPassed(r *reading, positions []Position) error {
 	}
 	for _, position := range positions {
 		if next := passed.next(position.Partition); next <= position.Sequence {
-			return transientError{fmt.Errorf("partition %d lags by %d events", position.Partition, position.Sequence+1-next)}
+			return transientError{fmt.Errorf("the checkpoint has not passed sequence %d of partition %d", position.Sequence, position.Partition)}
 		}
 	}
 	return nil

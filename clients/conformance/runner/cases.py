@@ -8,10 +8,12 @@ from typing import Any
 
 import yaml
 
+Steps = list[dict[str, Any]]
+
 LANGUAGES = {"all": ["python", "typescript", "go", "java"], "untyped": ["python", "typescript", "go"]}
 DATABASES = {"all": ["sqlite", "postgres"]}
 
-_CASE_KEYS = {"name", "roles", "also", "distinct", "first", "steps"}
+_CASE_KEYS = {"name", "roles", "also", "distinct", "first", "steps", "after_backup", "after_restore"}
 
 
 @dataclass(frozen=True)
@@ -20,8 +22,10 @@ class Run:
 
     name: str
     roles: dict[str, str]
-    steps: list[dict[str, Any]]
+    steps: Steps
     is_first: bool
+    after_backup: Steps
+    after_restore: Steps
 
 
 def load_runs(directory: Path) -> Iterator[Run]:
@@ -31,7 +35,14 @@ def load_runs(directory: Path) -> Iterator[Run]:
                 raise ValueError(f"{path.name}: {case['name']}: unknown keys {unknown}")
             for roles in _assignments(case):
                 assignment = " ".join(f"{role}={value}" for role, value in roles.items())
-                yield Run(f"{path.stem}: {case['name']} [{assignment}]", roles, case["steps"], case.get("first", False))
+                yield Run(
+                    f"{path.stem}: {case['name']} [{assignment}]",
+                    roles,
+                    case["steps"],
+                    case.get("first", False),
+                    case.get("after_backup", []),
+                    case.get("after_restore", []),
+                )
 
 
 def _assignments(case: dict[str, Any]) -> Iterator[dict[str, str]]:

@@ -39,7 +39,7 @@ class Database:
 @contextmanager
 def in_sqlite(directory: Path, run_id: str) -> Iterator[Database]:
     path = directory / f"{run_id}.db"
-    with closing(sqlite3.connect(path, isolation_level=None, timeout=30)) as connection:
+    with closing(sqlite3.connect(path, isolation_level=None, timeout=30, check_same_thread=False)) as connection:
         yield Database(connection, str(path), run_id)
 
 

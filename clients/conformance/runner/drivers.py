@@ -15,7 +15,6 @@ TIMEOUT_SECONDS = 90
 
 class Driver:
     def __init__(self, command: Sequence[str], log: Path) -> None:
-        self.log = log
         with log.open("wb") as errors:
             self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors)
         self._ids = itertools.count()

@@ -6,14 +6,17 @@ import re
 import shlex
 import sys
 import time
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext
+from itertools import compress, repeat
 from pathlib import Path
 
-from cases import Run, load_runs
+from cases import Run, Steps, load_runs
 from database import Database, Postgres, in_sqlite
 from drivers import Driver
-from steps import Execution, StepFailure
+from restore import Backup
+from steps import Execution, Site, StepFailure
 from store import Store
 
 _CASES = Path(__file__).parent.parent / "cases"
@@ -22,31 +25,55 @@ _LOG_LINES = 20
 
 
 class Suite:
-    def __init__(self, drivers: dict[str, Driver], store: Store, postgres: Postgres, directory: Path) -> None:
-        self._drivers = drivers
-        self._store = store
+    def __init__(self, commands: dict[str, str], postgres: Postgres, launcher: str, directory: Path) -> None:
+        self._commands = commands
         self._postgres = postgres
+        self._backup = Backup(launcher, directory)
         self._directory = directory
 
-    def run(self, runs: list[Run]) -> int:
+    def run(self, runs: list[Run], url: str) -> int:
         """Returns the number of failures."""
         # The ids have one length, so that none is a prefix of another.
         by_id = {f"run{number:04}": run for number, run in enumerate(runs)}
+        restoring = {run_id: run for run_id, run in by_id.items() if run.after_restore}
         failures = 0
-        for is_first in (True, False):
-            stage = {run_id: run for run_id, run in by_id.items() if run.is_first == is_first}
-            with ThreadPoolExecutor(_CONCURRENT_RUNS) as executor:
-                failures += sum(not passed for passed in executor.map(self._passes, stage, stage.values()))
+        with self._connect(url, "original") as site:
+            for is_first in (True, False):
+                stage = {i: run for i, run in by_id.items() if run.is_first == is_first and i not in restoring}
+                with ThreadPoolExecutor(_CONCURRENT_RUNS) as executor:
+                    failures += sum(
+                        not passed for passed in executor.map(self._passes, stage, stage.values(), repeat(site))
+                    )
+            if restoring:
+                failures += self._run_with_restore(restoring, site, url)
         return failures
 
-    def _passes(self, run_id: str, run: Run) -> bool:
-        try:
-            with self._database(run_id, run.roles.get("database")) as database:
-                Execution(run, run_id, self._drivers, self._store, database).run()
-            return True
-        except StepFailure as failure:
-            print(f"FAILED: {run.name}\n  {failure}\n", end="", flush=True)
-            return False
+    def _passes(self, run_id: str, run: Run, site: Site) -> bool:
+        with self._database(run_id, run.roles.get("database")) as database:
+            return passes(Execution(run, run_id, database), run.steps, site)
+
+    def _run_with_restore(self, runs: dict[str, Run], original: Site, url: str) -> int:
+        """Returns the number of failures. All runs share one backup and one restore."""
+        with ExitStack() as stack:
+            passing = [
+                Execution(run, run_id, stack.enter_context(self._database(run_id, run.roles.get("database"))))
+                for run_id, run in runs.items()
+            ]
+            passing = run_phase(passing, lambda run: run.steps, original)
+            self._backup.take(url)
+            passing = run_phase(passing, lambda run: run.after_backup, original)
+            with self._backup.restored() as restored_url, self._connect(restored_url, "restored") as restored:
+                passing = run_phase(passing, lambda run: run.after_restore, restored)
+        return len(runs) - len(passing)
+
+    @contextmanager
+    def _connect(self, url: str, name: str) -> Iterator[Site]:
+        with ExitStack() as stack:
+            drivers = {}
+            for language, command in self._commands.items():
+                driver = Driver([*shlex.split(command), url], self._directory / f"{name}-{language}.driver.log")
+                drivers[language] = stack.enter_context(closing(driver))
+            yield Site(Store(url), drivers)
 
     def _database(self, run_id: str, kind: str | None) -> AbstractContextManager[Database | None]:
         if kind == "postgres":
@@ -54,10 +81,26 @@ class Suite:
         return in_sqlite(self._directory, run_id) if kind else nullcontext()
 
 
+def passes(execution: Execution, steps: Steps, site: Site) -> bool:
+    try:
+        execution.run_steps(steps, site)
+        return True
+    except StepFailure as failure:
+        print(f"FAILED: {execution.run.name}\n  {failure}\n", end="", flush=True)
+        return False
+
+
+def run_phase(executions: list[Execution], steps_of: Callable[[Run], Steps], site: Site) -> list[Execution]:
+    """Returns the executions that have passed."""
+    with ThreadPoolExecutor(_CONCURRENT_RUNS) as executor:
+        return list(compress(executions, executor.map(lambda each: passes(each, steps_of(each.run), site), executions)))
+
+
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--store", required=True, help="the URL of an empty server")
-    parser.add_argument("--directory", required=True, type=Path, help="for logs and SQLite files")
+    parser.add_argument("--server", required=True, help="the launcher of the server and its tools")
+    parser.add_argument("--directory", required=True, type=Path, help="for logs, SQLite files and the restored store")
     parser.add_argument("--driver", nargs=2, action="append", required=True, metavar=("LANGUAGE", "COMMAND"))
     parser.add_argument("--match", default="", help="a regular expression for the names of the runs")
     return parser.parse_args()
@@ -70,10 +113,10 @@ def select_runs(pattern: str, available: set[str]) -> list[Run]:
     return [run for run in runs if available.issuperset(run.roles.values())]
 
 
-def print_logs(drivers: dict[str, Driver]) -> None:
-    for language, driver in drivers.items():
-        if lines := driver.log.read_text(errors="replace").splitlines()[-_LOG_LINES:]:
-            print(f"The end of the log of the {language} driver:", *lines, sep="\n  ")
+def print_logs(directory: Path) -> None:
+    for log in sorted(directory.glob("*.driver.log")):
+        if lines := log.read_text(errors="replace").splitlines()[-_LOG_LINES:]:
+            print(f"The end of {log.name}:", *lines, sep="\n  ")
 
 
 def main() -> int:
@@ -82,15 +125,10 @@ def main() -> int:
     postgres_url = os.environ.get("POSTGRES_URL", "")
     runs = select_runs(arguments.match, {*commands, "sqlite", *(["postgres"] if postgres_url else [])})
     start = time.monotonic()
-    with ExitStack() as stack:
-        drivers = {}
-        for language, command in commands.items():
-            driver = Driver([*shlex.split(command), arguments.store], arguments.directory / f"{language}.log")
-            drivers[language] = stack.enter_context(closing(driver))
-        postgres = stack.enter_context(closing(Postgres(postgres_url)))
-        failures = Suite(drivers, Store(arguments.store), postgres, arguments.directory).run(runs)
+    with closing(Postgres(postgres_url)) as postgres:
+        failures = Suite(commands, postgres, arguments.server, arguments.directory).run(runs, arguments.store)
     if failures:
-        print_logs(drivers)
+        print_logs(arguments.directory)
     print(f"conformance: {len(runs) - failures} of {len(runs)} runs passed in {time.monotonic() - start:.0f} seconds")
     return 1 if failures or not runs else 0
 

@@ -1,11 +1,12 @@
 """Executes the steps of one run."""
 
+import itertools
 import re
 import time
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
-from cases import Run
+from cases import Run, Steps
 from database import Database
 from drivers import TIMEOUT_SECONDS, Driver
 from expectations import difference
@@ -18,30 +19,35 @@ class StepFailure(Exception):
     """A step has not had the expected result."""
 
 
+class Site(NamedTuple):
+    """A server, and the drivers that are connected to it."""
+
+    store: Store
+    drivers: Mapping[str, Driver]
+
+
 class Execution:
-    def __init__(
-        self, run: Run, run_id: str, drivers: Mapping[str, Driver], store: Store, database: Database | None
-    ) -> None:
-        self._run = run
+    def __init__(self, run: Run, run_id: str, database: Database | None) -> None:
+        self.run = run
         self._run_id = run_id
-        self._drivers = drivers
-        self._store = store
         self._database = database
+        self._step_numbers = itertools.count(1)
         self._variables = {role.upper(): value for role, value in run.roles.items()}
         self._variables |= {"RUN": run_id, "TAG": f"{{{run_id}}}"}
 
-    def run(self) -> None:
-        for number, step in enumerate(self._run.steps, start=1):
+    def run_steps(self, steps: Steps, site: Site) -> None:
+        for step in steps:
+            number = next(self._step_numbers)
             try:
-                self._run_step(self._substitute(step))
+                self._run_step(self._substitute(step), site)
             except Exception as error:
                 raise StepFailure(f"step {number}, {next(iter(step))}: {error}") from error
 
-    def _run_step(self, step: dict[str, Any]) -> None:
+    def _run_step(self, step: dict[str, Any], site: Site) -> None:
         (action,) = step.keys() - {"expect", "await", "save"}
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while True:
-            result = self._perform(action, step[action])
+            result = self._perform(action, step[action], site)
             problem = difference(step.get("await") or step.get("expect", {}), result)
             if problem is None:
                 break
@@ -51,11 +57,11 @@ class Execution:
         for variable, path in step.get("save", {}).items():
             self._variables[variable] = _select(result, path)
 
-    def _perform(self, action: str, arguments: Any) -> dict[str, Any]:
+    def _perform(self, action: str, arguments: Any, site: Site) -> dict[str, Any]:
         role, operation = action.split(".")
         result: dict[str, Any]
         if role == "store":
-            result = getattr(self._store, operation)(arguments)
+            result = getattr(site.store, operation)(arguments)
         elif role == "database":
             result = getattr(self._database, operation)(arguments)
         else:
@@ -64,7 +70,7 @@ class Execution:
                 request["append"] = [_with_events(append) for append in request["append"]]
             if self._database:
                 request["database"] = self._database.url
-            result = self._drivers[self._run.roles[role]].call(operation, request)
+            result = site.drivers[self.run.roles[role]].call(operation, request)
         if "events" in result:
             # A consumer without prefixes also receives the events of other runs.
             result["events"] = [event for event in result["events"] if self._run_id in event["stream"]]

@@ -82,6 +82,8 @@ func kindOf(err error) string {
 		return "Trimmed"
 	case errors.Is(err, sierradb.ErrExpired):
 		return "Expired"
+	case errors.Is(err, sierradb.ErrDiverged):
+		return "Diverged"
 	case errors.Is(err, sierradb.ErrKeyReused):
 		return "KeyReused"
 	case errors.Is(err, sierradb.ErrSuperseded):

@@ -79,7 +79,7 @@ class Waiter {
   }
 
   /**
-   * Throws if the token has diverged, since a restored store uses its sequences again. Returns
+   * Throws if the token has diverged, since a restored store may reuse its sequences. Returns
    * false if the wait was cancelled, or if a diverged token was replaced meanwhile, as by a reset.
    */
   private async confirm(reading: Reading): Promise<boolean> {

@@ -93,7 +93,7 @@ final class RecordReader {
             expiry.forgetTombstones();
         } else {
             // The rest of the server's message is a remedy for read models.
-            String cause = StoreErrorTranslator.messageOf(failure).split(";", 2)[0];
+            String cause = StoreErrorTranslator.messageOf(failure).split("[;.] ", 2)[0];
             throw new ConnectException(
                     "The connector's offsets do not match the store (%s). If you have edited an offset, check its next_sequence, set its event_hash to 0, and keep its other fields. Otherwise, the store was restored, or %s names another store. %s"
                             .formatted(cause, SourceConfig.ADDRESSES, SourceOffsets.RESET_REMEDY));

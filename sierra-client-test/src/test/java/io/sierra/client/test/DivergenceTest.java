@@ -161,8 +161,8 @@ class DivergenceTest {
 
         restore(backup, 0);
 
-        assertDiverges(all, "but the partition has only 2: the store was restored");
-        assertDiverges(one, "but the stream has only 2");
+        assertDiverges(all, "but the partition ends at 2: the store was restored");
+        assertDiverges(one, "but the stream ends at 2");
         assertThat(client.divergence()).as("after both are closed").isEmpty();
     }
 

@@ -270,7 +270,7 @@ class ProcessorTest {
                                 .intoSql(database, ProcessorTest::count)) {
             assertThatThrownBy(subscription::join)
                     .hasMessageContaining("größe-1 has handled")
-                    .hasMessageContaining("the partition has only 0");
+                    .hasMessageContaining("the partition ends at 0");
         }
     }
 

@@ -23,12 +23,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Checks that the store still has the events that a consumer has processed, which may be gone after
  * a restore. The store has diverged only if the leader's log ends before the {@link
  * AnchoredCheckpoint}, or has another event in place of the one that the checkpoint hashed. A
- * missing event proves nothing, because it may have expired or be unreadable.
+ * missing event proves nothing, because it may have expired or be unreadable. The server itself
+ * rejects a subscription that starts among the sequences which a restore has skipped.
  *
  * @param consumer the subject of the error message
  * @param advice the sentence that tells the user how to recover
@@ -37,6 +40,8 @@ public record CheckpointDivergenceCheck(
         RetryingCommandSender dispatcher, String consumer, String advice) {
     /** The most logs with requests in flight, so that the requests fit into the socket's buffer. */
     public static final int MAX_PIPELINED = 32;
+
+    private static final Pattern ERROR_FIELDS = Pattern.compile("DIVERGED (partition=[^:]*):");
 
     /** Returns the command that reads one event without its contents. */
     public static List<Object> lookup(ScanTarget log, long number) {
@@ -203,7 +208,7 @@ public record CheckpointDivergenceCheck(
         long end = last instanceof RespValue.Int number ? number.value() + 1 : 0;
         if (end < checkpoint.position() && !(last instanceof RespValue.Failed)) {
             throw diverged(
-                    "has handled %d events of %s, but the %s has only %d"
+                    "is at position %d of %s, but the %s ends at %d"
                             .formatted(checkpoint.position(), name, kind, end));
         }
         int hash = checkpoint.anchor() < 0 ? EventHash.UNKNOWN : hashIn(log, replies.get(1));
@@ -218,8 +223,15 @@ public record CheckpointDivergenceCheck(
                         checkpoint.position(), hashIn(log, replies.get(replies.size() - 1)));
     }
 
+    /** Converts the server's {@code DIVERGED}, whose advice does not apply to this client. */
+    public DivergedException rejected(String error) {
+        Matcher fields = ERROR_FIELDS.matcher(error);
+        String place = fields.lookingAt() ? " (" + fields.group(1) + ")" : "";
+        return diverged("has passed events that the store no longer has" + place);
+    }
+
     /** Returns the exception for a finding, which is a predicate about the consumer. */
-    public DivergedException diverged(String finding) {
+    private DivergedException diverged(String finding) {
         return new DivergedException(
                 "%s %s: the store was restored from a backup or is a different store. %s"
                         .formatted(consumer, finding, advice));

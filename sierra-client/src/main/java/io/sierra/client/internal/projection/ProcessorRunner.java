@@ -16,6 +16,7 @@ import io.sierra.client.internal.Published;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.CheckpointVerifier;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.PollingQueryBatcher;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
@@ -732,11 +733,8 @@ public final class ProcessorRunner extends SubscriptionTask {
         Map<Integer, Long> ends = latestEnds();
         return ends == null
                 ? Double.NaN
-                : partitions.values().stream()
-                        .mapToLong(queue ->
-                                ends.getOrDefault(queue.partition, 0L) - queue.handledPosition())
-                        .filter(events -> events > 0)
-                        .sum();
+                : new LagCounter(new EventLookup(context.dispatcher()))
+                        .count(partitions.values(), ends);
     }
 
     /** Returns the end positions, cached for a second, or null if the leaders do not reply. */

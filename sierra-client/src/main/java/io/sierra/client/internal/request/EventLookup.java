@@ -100,6 +100,20 @@ public final class EventLookup {
         return event != null && log.numberOf(event) == number ? event : null;
     }
 
+    /**
+     * Returns the sequence of a scan's first event. The scan runs backward if {@code to} is lower.
+     */
+    public CompletableFuture<Optional<Long>> firstSequence(int partition, long from, long to) {
+        List<Object> words =
+                ScanTarget.ofPartition(partition).scan(Long.toString(from), Long.toString(to));
+        words.addAll(List.of("COUNT", 1, "PREVIEW", 0));
+        if (to < from) {
+            words.add("REV");
+        }
+        return startScan(words, partition)
+                .thenApply(page -> page.events().stream().findFirst().map(StoredEvent::sequence));
+    }
+
     private CompletableFuture<Page> startScan(List<Object> words, int scope) {
         return dispatcher.start(
                 mayScanLocally

@@ -2,7 +2,6 @@ package io.sierra.client.internal.subscription;
 
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
-import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -26,7 +25,6 @@ final class FeedReader {
 
     private final SubscriptionConnection link;
     private final SubscriptionCursor cursor;
-    private final CheckpointDivergenceCheck history;
     private final StalledSubscriptionDetector stalls;
     private final String name;
     private final StreamPrefixes prefixes;
@@ -41,15 +39,10 @@ final class FeedReader {
     private boolean isIdle;
 
     /** Creates a reader that operators see in {@code ESUBS} as {@code name}, unless it is empty. */
-    FeedReader(
-            SubscriptionConnection link,
-            CheckpointDivergenceCheck history,
-            String name,
-            Runnable onCaughtUp) {
+    FeedReader(SubscriptionConnection link, String name, Runnable onCaughtUp) {
         this.onCaughtUp = onCaughtUp;
         this.link = link;
         this.cursor = link.cursor();
-        this.history = history;
         this.stalls = new StalledSubscriptionDetector(cursor, link.partitions());
         this.name = acceptable(name);
         this.prefixes = withinLimit(cursor.scope.prefixes());
@@ -81,11 +74,7 @@ final class FeedReader {
         link.send(command());
         RespReader in = link.server().reader();
         if (in.peek() == '-') {
-            String error = in.error();
-            if (error.startsWith("DIVERGED")) {
-                throw history.diverged("has passed events that the store no longer has");
-            }
-            link.fail(error);
+            link.fail(in.error());
         }
         isFirstPage = false;
         onAccepted.run();

@@ -2,6 +2,7 @@ package io.sierra.client.internal.subscription;
 
 import io.sierra.client.RefusedException;
 import io.sierra.client.internal.connection.RetryingCommandSender;
+import io.sierra.client.internal.history.CheckpointDivergenceCheck;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.consumer.StreamPrefixes;
@@ -15,12 +16,14 @@ import java.util.List;
  *
  * @param partitions the partitions to read
  * @param names the event names to read; empty for all
+ * @param history words the exception for a divergence that the server reports
  */
 record SubscriptionConnection(
         RespConnection server,
         List<Integer> partitions,
         SubscriptionCursor cursor,
-        List<String> names) {
+        List<String> names,
+        CheckpointDivergenceCheck history) {
     /** The longest time that a healthy node stays silent. */
     static final int HEARTBEAT_MILLIS = 500;
 
@@ -54,6 +57,9 @@ record SubscriptionConnection(
 
     /** Ends the subscription if the error is permanent, and otherwise causes a failover. */
     void fail(String error) throws IOException {
+        if (error.startsWith("DIVERGED")) {
+            throw history.rejected(error);
+        }
         if (RetryingCommandSender.isPermanent(error)) {
             throw new RefusedException(error);
         }

@@ -265,11 +265,12 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
             throw new IOException("the subscribed partitions are unavailable");
         }
-        SubscriptionConnection link = new SubscriptionConnection(server, partitions, cursor, names);
+        SubscriptionConnection link =
+                new SubscriptionConnection(server, partitions, cursor, names, history);
         if (feedName == null) {
             readPushes(link, socket);
         } else {
-            readFeed(new FeedReader(link, history, feedName, this::reportCaughtUp), socket);
+            readFeed(new FeedReader(link, feedName, this::reportCaughtUp), socket);
         }
     }
 
