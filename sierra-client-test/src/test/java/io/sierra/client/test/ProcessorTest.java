@@ -269,7 +269,7 @@ class ProcessorTest {
                                 .byPartition()
                                 .intoSql(database, ProcessorTest::count)) {
             assertThatThrownBy(subscription::join)
-                    .hasMessageContaining("größe-1 has handled")
+                    .hasMessageContaining("größe-1 is at position")
                     .hasMessageContaining("the partition ends at 0");
         }
     }
