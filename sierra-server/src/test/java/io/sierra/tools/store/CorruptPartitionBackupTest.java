@@ -7,6 +7,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ final class CorruptPartitionBackupTest {
     private int copies;
 
     @ParameterizedTest
-    @CsvSource({"'', --keep=1", "--take-over --yes, ''", "--take-over, --fold-bytes=1"})
+    @CsvSource({"'', --keep=1", "--take-over, ''", "--take-over, --fold-bytes=1"})
     void acceptedLoss_endsTheLag(String first, String later) throws IOException {
         call("live", "EAPPEND ada E a0", "EAPPEND bob E b0");
         backUp(0, first);
@@ -70,10 +71,10 @@ final class CorruptPartitionBackupTest {
         "'', true, false",
         "'', false, true",
         "'', false, false",
-        "--take-over --yes, true, true",
-        "--take-over --yes, true, false",
-        "--take-over --yes, false, true",
-        "--take-over --yes, false, false"
+        "--take-over, true, true",
+        "--take-over, true, false",
+        "--take-over, false, true",
+        "--take-over, false, false"
     })
     void lossOfBackedUpEvents_keepsTheBackupConsistent(
             String first, boolean isSealed, boolean endsInLoss) throws IOException {
@@ -102,7 +103,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', true", "'', false", "--take-over --yes, true", "--take-over, false"})
+    @CsvSource({"'', true", "'', false", "--take-over, true", "--take-over, false"})
     void erasureAfterAnAcceptedLoss_coversTheCopiesOfLostEvents(String option, boolean losesFirst)
             throws IOException {
         call(
@@ -127,7 +128,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', ''", "--take-over --yes, ''", "--take-over, --fold-bytes=1"})
+    @CsvSource({"'', ''", "--take-over, ''", "--take-over, --fold-bytes=1"})
     void erasureAfterTheCorruptEvent_isApplied(String first, String later) throws IOException {
         call(
                 "live",
@@ -169,7 +170,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', true", "'', false", "--take-over --yes, true"})
+    @CsvSource({"'', true", "'', false", "--take-over, true"})
     void lostListOfLaggingPartitions_isReported(String option, boolean isDeleted)
             throws IOException {
         call("live", "EAPPEND bob E b0");
@@ -256,7 +257,7 @@ final class CorruptPartitionBackupTest {
         replaceLiveWith(restore(0, fork));
         call("live", "EERASE ada - +", "EERASE bob - +");
 
-        assertThat(backUp(0, "--take-over --yes").err()).isEmpty();
+        assertThat(backUp(0, "--take-over --yes").err()).contains("seals").hasLineCount(2);
 
         assertThat(run(0, "restore target --dir noted " + abandoned).err())
                 .contains("except that an erasure up to +");
@@ -417,6 +418,7 @@ final class CorruptPartitionBackupTest {
         call("live", "EERASE ada - +");
         backUp(0, "");
         replaceLiveWith(survivor);
+        Files.delete(home.resolve("live").resolve(RestoreStateFile.PATH)); // for a full takeover
         run(0, "backup files --dir live");
         corrupt();
         assertThat(backUp(1, "--take-over --yes").err()).contains("cannot check");
