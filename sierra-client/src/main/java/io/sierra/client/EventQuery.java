@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -219,7 +220,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 nextPage = pending;
                 page = events.iterator();
                 lastVersion = Math.max(lastVersion, fetched.last());
-                checkpoint = checkpoint.max(fetched.checkpoint());
+                UUID lastId = fetched.lastId();
+                if (lastId != null) {
+                    checkpoint =
+                            checkpoint.max(AnchoredCheckpoint.afterVersion(fetched.last(), lastId));
+                }
                 count += fetched.count();
             }
             if (!page.hasNext() && remaining > 0) {

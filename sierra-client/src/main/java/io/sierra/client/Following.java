@@ -12,9 +12,11 @@ import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.consumer.StreamPrefixes;
+import io.sierra.protocol.id.PartitionKey;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +29,8 @@ public final class Following<E> {
             "Discard its checkpoint and what was built from its events, and subscribe from the"
                     + " start";
 
-    private final SierraClient client;
+    private final ClientContext context;
+    private final ToIntFunction<PartitionKey> partitionOf;
     private final EventTypes<E> types;
     private SubscriptionFilter scope =
             new SubscriptionFilter(null, 0, StreamPrefixes.ALL, Set.of());
@@ -40,13 +43,14 @@ public final class Following<E> {
     private boolean isByPartition;
     private boolean allowsExpired;
 
-    Following(SierraClient client, EventTypes<E> types) {
-        this.client = client;
+    Following(ClientContext context, ToIntFunction<PartitionKey> partitionOf, EventTypes<E> types) {
+        this.context = context;
+        this.partitionOf = partitionOf;
         this.types = types;
     }
 
     private Following<E> with(Consumer<Following<E>> change) {
-        Following<E> copy = new Following<>(client, types);
+        Following<E> copy = new Following<>(context, partitionOf, types);
         copy.scope = scope;
         copy.range = range;
         copy.start = start;
@@ -139,12 +143,11 @@ public final class Following<E> {
                     "a stream subscription cannot start from partition positions: resume it at the"
                             + " version of the last event plus 1");
         }
-        ClientContext context = client.context();
         Positions positions =
                 start.isLatest() ? context.dispatcher().await(context.endPositions()) : start;
         SubscriptionFilter followed = scope;
         if (range != null) {
-            int partition = range.partitionIn(client::partitionOf);
+            int partition = range.partitionIn(partitionOf);
             followed = new SubscriptionFilter(null, 0, scope.prefixes(), Set.of(partition));
             AnchoredCheckpoint checkpoint =
                     AnchoredPositions.checkpointsOf(positions.next())

@@ -396,7 +396,11 @@ public final class Processor<E> {
                         selection(),
                         new EventLookup(dispatcher),
                         retries,
-                        new ReadModel<>(readModelTables(), handler, deletions(), onDeletion),
+                        new ReadModel<E>(
+                                readModelTables(),
+                                handler::handle,
+                                deletions(),
+                                onDeletion == null ? null : onDeletion::handle),
                         mode,
                         isolation));
     }

@@ -161,7 +161,7 @@ public final class TypedEvents<E> {
 
     /** Returns a builder for a subscription to stored and live events, by default all streams. */
     public Following<E> follow() {
-        return new Following<>(client, types);
+        return new Following<>(client.context(), client::partitionOf, types);
     }
 
     /**

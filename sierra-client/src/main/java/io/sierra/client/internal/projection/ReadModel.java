@@ -1,6 +1,9 @@
 package io.sierra.client.internal.projection;
 
-import io.sierra.client.Processor;
+import io.sierra.client.Deletion;
+import io.sierra.client.Recorded;
+import java.sql.Connection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReadModel<E>(
         ReadModelTables tables,
-        Processor.SqlHandler<E> handler,
+        Handler<List<Recorded<E>>> handler,
         DeletionPolicy deletions,
-        Processor.@Nullable DeletionHandler onDeletion) {}
+        @Nullable Handler<Deletion> onDeletion) {
+    /** Applies a change inside a database transaction. */
+    @FunctionalInterface
+    public interface Handler<T> {
+        void handle(Connection transaction, T change) throws Exception;
+    }
+}

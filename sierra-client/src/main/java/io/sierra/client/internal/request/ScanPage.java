@@ -1,6 +1,5 @@
 package io.sierra.client.internal.request;
 
-import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param events the visible events, without erased events and events of other tags
  * @param first the number of the first event, visible or not; -1 if there is none
  * @param last the number of the last event, visible or not; -1 if there is none
- * @param checkpoint the stream checkpoint after the last event, visible or not
+ * @param lastId the id of the last event, visible or not; null if there is none
  * @param count the number of events, visible or not
  * @param next the start of the next page; null on the last page
  * @param generation null unless the scan had the option {@code CONSISTENT}
@@ -28,7 +27,7 @@ public record ScanPage(
         List<StoredEvent> events,
         long first,
         long last,
-        AnchoredCheckpoint checkpoint,
+        @Nullable UUID lastId,
         long count,
         @Nullable Long next,
         @Nullable StreamGeneration generation) {
@@ -83,9 +82,7 @@ public record ScanPage(
                 events,
                 first,
                 last,
-                lastId == null
-                        ? AnchoredCheckpoint.START
-                        : AnchoredCheckpoint.afterVersion(last, lastId),
+                lastId,
                 count,
                 hasMore && next >= 0 ? next : null,
                 begins < 0 ? null : StreamGeneration.ofBounds(begins, firstVersion, lastVersion));
