@@ -188,7 +188,9 @@ public record DeltaHeader(
     }
 
     private static Set<String> decodeFeatures(ByteBuffer in) throws IOException {
-        String names = new String(DeltaRecordCodec.bytes(in, in.getInt()), StandardCharsets.UTF_8);
+        byte[] encodedNames = new byte[in.getInt()];
+        in.get(encodedNames);
+        String names = new String(encodedNames, StandardCharsets.UTF_8);
         Set<String> features = names.isEmpty() ? Set.of() : Set.of(names.split(",", -1));
         FormatFeatures.requireKnown(features, "a delta");
         return features;

@@ -10,6 +10,7 @@ import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.Topology;
 import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.StoreSeal;
 import io.sierra.cluster.node.WritePath;
 import io.sierra.cluster.node.WritePath.SharedComponents;
 import io.sierra.cluster.partition.FencingReason;

@@ -1,7 +1,6 @@
 package io.sierra.cluster.node;
 
 import io.sierra.cluster.NodeOptions;
-import io.sierra.cluster.StoreSeal;
 import io.sierra.cluster.clone.CloneContext;
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.clone.LiveCloneClusterView;

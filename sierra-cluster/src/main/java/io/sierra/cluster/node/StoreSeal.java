@@ -1,4 +1,4 @@
-package io.sierra.cluster;
+package io.sierra.cluster.node;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.SystemStreams;
