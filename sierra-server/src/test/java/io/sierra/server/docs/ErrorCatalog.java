@@ -60,11 +60,27 @@ final class ErrorCatalog {
                             """),
                     new Code(
                             "DIVERGED",
-                            "The store no longer has the events that an `EFEED` token has passed.",
+                            "The store no longer has the events that a consumer has passed.",
                             NO,
-                            "The store was restored from a backup, or the token is from another"
-                                + " store. [Rebuild the read model](../develop/feed.md#divergence)"
-                                + " with an empty token."),
+                            """
+                            The store was restored from a backup, or an `EFEED` token is from another store. [Rebuild the read model](../operate/restore.md#what-consumers-must-do-after-a-restore), from the first event or with an empty token.
+
+                            If the position lies in the [jump of a restore](backup.md#sequence-jumps) or beyond a restored end, the text starts with fields that never change:
+
+                            ```text
+                            DIVERGED partition=7 restored_end=10 start=20: the consumer has read events ...
+                            DIVERGED partition=7 stream_end=10 start=20: the consumer has read events ...
+                            ```
+
+                            | Field | Meaning |
+                            |---|---|
+                            | `partition` | The first partition in which the request has diverged. |
+                            | `restored_end` | The sequence after the last restored event. `EPREAD` and `EPSUB` can resume there. |
+                            | `stream_end` | The next version of the stream, for `EREAD` and `ESUB`. The text ends with the stream id. |
+                            | `start` | The rejected sequence or version. |
+
+                            Other causes, such as a token with a different event hash, have a text without fields.
+                            """),
                     new Code(
                             "ERR",
                             "A general error, as in Redis.",

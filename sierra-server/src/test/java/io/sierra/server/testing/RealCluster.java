@@ -67,6 +67,9 @@ public final class RealCluster implements AutoCloseable {
     public StoreOptions store =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
 
+    /** The clone options of the nodes that start from now on. A clone needs a restart. */
+    public CloneOptions cloning = CloneOptions.OFF;
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Prepares {@code count} nodes under {@code directory}, without starting them. */
@@ -153,7 +156,7 @@ public final class RealCluster implements AutoCloseable {
                         clocks.get(index),
                         deadlines.apply(index),
                         /* zone= */ "",
-                        CloneOptions.OFF);
+                        cloning);
         TestServer.Settings settings = new TestServer.Settings();
         settings.address =
                 new InetSocketAddress(settings.address.getAddress(), clientPort.applyAsInt(index));
