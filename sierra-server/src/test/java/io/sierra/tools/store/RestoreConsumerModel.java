@@ -1,11 +1,10 @@
 package io.sierra.tools.store;
 
-import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.StreamId;
-import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import java.io.IOException;
@@ -13,8 +12,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +51,18 @@ final class RestoreConsumerModel {
 
     void append(RespClient client, int partitionId, int metadataBytes) throws IOException {
         String payload = "event-" + appends++;
-        RespReply reply = call(client, "EAPPEND", "s", "Added", "PARTITION_KEY", keyOf(partitionId), "PAYLOAD", payload, "METADATA", "m".repeat(metadataBytes));
+        RespReply reply =
+                call(
+                        client,
+                        "EAPPEND",
+                        "s",
+                        "Added",
+                        "PARTITION_KEY",
+                        keyOf(partitionId),
+                        "PAYLOAD",
+                        payload,
+                        "METADATA",
+                        "m".repeat(metadataBytes));
         history.add(new Event((int) reply.get("partition_id").number(), payload));
     }
 
@@ -103,7 +113,8 @@ final class RestoreConsumerModel {
         String info = call(client, "INFO", "persistence", "partitions").text();
         assertThat(info).contains("\r\nevents:" + history.size() + "\r\n");
         for (int id = 0; id < PARTITIONS; id++) {
-            assertThat(info).contains("partition_%d:events=%d\r\n".formatted(id, payloadsIn(id).size()));
+            assertThat(info)
+                    .contains("partition_%d:events=%d\r\n".formatted(id, payloadsIn(id).size()));
         }
     }
 
@@ -162,7 +173,9 @@ final class RestoreConsumerModel {
             assertThat(error).as("%s", command).isNull();
             Map<Integer, List<String>> byPartition = new HashMap<>();
             for (Event event : handled) {
-                byPartition.computeIfAbsent(event.partitionId, _ -> new ArrayList<>()).add(event.payload);
+                byPartition
+                        .computeIfAbsent(event.partitionId, _ -> new ArrayList<>())
+                        .add(event.payload);
             }
             for (int id = 0; id < PARTITIONS; id++) {
                 if (command == Command.EFEED || id == partitionId) {
@@ -179,14 +192,24 @@ final class RestoreConsumerModel {
             return switch (command) {
                 case EPREAD -> poll(client, "EPREAD", "PARTITIONS", partitionId, next);
                 case FILTERED_EPREAD ->
-                        poll(client, "EPREAD", "NAMES", 1, "Added", "PARTITIONS", partitionId, next);
+                        poll(
+                                client,
+                                "EPREAD",
+                                "NAMES",
+                                1,
+                                "Added",
+                                "PARTITIONS",
+                                partitionId,
+                                next);
                 case EPSUB -> subscribe(client);
                 case EFEED -> readFeed(client);
             };
         }
 
         private void handle(RespReply event) {
-            handled.add(new Event((int) event.get("partition_id").number(), event.get("payload").text()));
+            handled.add(
+                    new Event(
+                            (int) event.get("partition_id").number(), event.get("payload").text()));
             next = sequenceOf(event) + 1;
         }
 
@@ -237,7 +260,9 @@ final class RestoreConsumerModel {
 
         private static long lagOf(RespClient client, String idOrName) throws IOException {
             return call(client, "ESUBS").elements().stream()
-                    .filter(entry -> entry.elements().stream().anyMatch(field -> field.text().equals(idOrName)))
+                    .filter(entry ->
+                            entry.elements().stream()
+                                    .anyMatch(field -> field.text().equals(idOrName)))
                     .findFirst()
                     .orElseThrow()
                     .get("lag")

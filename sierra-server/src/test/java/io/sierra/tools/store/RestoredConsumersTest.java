@@ -1,6 +1,5 @@
 package io.sierra.tools.store;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import static io.sierra.tools.store.RestoreConsumerModel.PARTITIONS;
 import static io.sierra.tools.store.RestoreConsumerModel.attempt;
 import static io.sierra.tools.store.RestoreConsumerModel.call;
@@ -8,6 +7,7 @@ import static io.sierra.tools.store.RestoreConsumerModel.sequenceOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
@@ -28,9 +28,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -81,7 +83,10 @@ final class RestoredConsumersTest {
                                 model.append(client, random.nextInt(PARTITIONS));
                             }
                             if (step == 1) {
-                                String source = random.nextBoolean() ? "--dir " + directory : "--address " + address;
+                                String source =
+                                        random.nextBoolean()
+                                                ? "--dir " + directory
+                                                : "--address " + address;
                                 backups.add(backUp("target" + backups.size(), source));
                                 model.addConsumers(client);
                             }
@@ -130,12 +135,18 @@ final class RestoredConsumersTest {
         serve(
                 "new",
                 (client, _) -> {
-                    long id = call(client, "ESCAN", "person", "-", "+").events().getFirst().get("partition_id").number();
+                    long id =
+                            call(client, "ESCAN", "person", "-", "+")
+                                    .events()
+                                    .getFirst()
+                                    .get("partition_id")
+                                    .number();
                     List<RespReply> events = call(client, "EPSCAN", id, "-", "+").events();
                     assertThat(events).hasSize(2);
                     assertThat(sequenceOf(events.getLast())).isGreaterThan(SequenceJump.MIN_LENGTH);
                     assertThat(attempt(client, "EPREAD", "PARTITIONS", id, 2).text())
-                            .startsWith("DIVERGED partition=%d restored_end=1 start=2: ".formatted(id));
+                            .startsWith(
+                                    "DIVERGED partition=%d restored_end=1 start=2: ".formatted(id));
                 });
     }
 
@@ -153,13 +164,21 @@ final class RestoredConsumersTest {
         serve(
                 "new",
                 (client, _) -> {
-                    for (String line : List.of("EREAD STREAMS order 2", "ESUB order FROM 2", "SUBSCRIBE sierra:stream:order?from=2")) {
+                    for (String line :
+                            List.of(
+                                    "EREAD STREAMS order 2",
+                                    "ESUB order FROM 2",
+                                    "SUBSCRIBE sierra:stream:order?from=2")) {
                         assertThat(attempt(client, (Object[]) line.split(" ", -1)).text())
-                                .matches("DIVERGED partition=\\d stream_end=1 start=2: .* stream order");
+                                .matches(
+                                        "DIVERGED partition=\\d stream_end=1 start=2: .* stream"
+                                                + " order");
                     }
                     long beyond = 9 * SequenceJump.MIN_LENGTH * 100;
-                    assertThat(attempt(client, "EPREAD", "PARTITIONS", 0, beyond).text()).startsWith("DIVERGED partition=0 ");
-                    assertThat(attempt(client, "EPSUB", "*", "FROM", "MAP", "1=5").text()).startsWith("DIVERGED partition=1 ");
+                    assertThat(attempt(client, "EPREAD", "PARTITIONS", 0, beyond).text())
+                            .startsWith("DIVERGED partition=0 ");
+                    assertThat(attempt(client, "EPSUB", "*", "FROM", "MAP", "1=5").text())
+                            .startsWith("DIVERGED partition=1 ");
                     assertThat(call(client, "EREAD", "STREAMS", "order", 1).isNull()).isTrue();
                     call(client, "EPSUB", "*", "FROM", 5);
                 });
@@ -225,7 +244,9 @@ final class RestoredConsumersTest {
                 "new",
                 (client, address) -> {
                     model.append(client, 0);
-                    run("export -o %s --address %s".formatted(home.resolve("export.jsonl"), address));
+                    run(
+                            "export -o %s --address %s"
+                                    .formatted(home.resolve("export.jsonl"), address));
                 });
 
         assertThat(Files.readAllLines(home.resolve("export.jsonl"))).hasSize(4);
@@ -236,9 +257,7 @@ final class RestoredConsumersTest {
 
     @Test
     void backupWithDiscardedEvents_rejectsTheRestoredStore() throws IOException {
-        serve(
-                "old",
-                (client, _) -> model.append(client, 0));
+        serve("old", (client, _) -> model.append(client, 0));
         run("backup files --dir old");
         run("restore files --dir new");
         serve("old", (client, _) -> model.append(client, 0));
@@ -258,7 +277,8 @@ final class RestoredConsumersTest {
                 "first",
                 (client, address) -> {
                     String backup = "backup folded --fold-bytes 1 --address " + address;
-                    assertThat(run(backup + " --take-over --yes --keep-days 1")).contains(": 3 events");
+                    assertThat(run(backup + " --take-over --yes --keep-days 1"))
+                            .contains(": 3 events");
                     model.append(client, 0);
                     assertThat(run(backup)).contains(": 4 events in ");
                 });
@@ -287,7 +307,8 @@ final class RestoredConsumersTest {
                     checkRestored(client);
                 }
                 try (Stream<Path> files = Files.list(cluster.data(node))) {
-                    assertThat(files.map(file -> String.valueOf(file.getFileName()))).noneMatch(name -> name.startsWith("gap-"));
+                    assertThat(files.map(file -> String.valueOf(file.getFileName())))
+                            .noneMatch(name -> name.startsWith("gap-"));
                 }
             }
             assertThat(Files.exists(cluster.data(2).resolve("clone-id"))).isEqualTo(clones);
@@ -313,22 +334,38 @@ final class RestoredConsumersTest {
         try (RealCluster cluster = new RealCluster(home, 3, 3)) {
             cluster.store = STORE;
             cluster.startAll();
-            RealCluster.awaitValue("the copy", () -> cluster.node(1).status().buckets().getFirst().segments(), 2);
+            RealCluster.awaitValue(
+                    "the copy", () -> cluster.node(1).status().buckets().getFirst().segments(), 2);
             FrameScanner.Frame jump = corruptFirstJump("node1");
+            Duration never = Duration.ofDays(1);
+            for (int node = 0; node < 3; node++) {
+                cluster.node(node)
+                        .maintenance()
+                        .startScrub(
+                                new ScrubOptions(
+                                        never, /* bytesPerSecond= */ 0, never, Duration.ZERO));
+            }
 
             try (RespClient client = cluster.connect(1)) {
                 call(client, "HELLO", 3);
-                RealCluster.awaitValue("the healed jump", () -> isHealedAfterARead(client, jump), true);
-checkRestored(client);
+                RealCluster.awaitValue(
+                        "the healed jump", () -> isHealedAfterARead(client, jump), true);
+                RealCluster.awaitValue(
+                        "the healed segments",
+                        () -> cluster.node(1).healingStatus().healedSegments() > 0,
+                        true);
+                checkRestored(client);
             }
         }
         assertThat(run("verify --dir node1")).doesNotContain("loss");
     }
 
     /** Only a read that node 1 serves from its own replica finds the corruption. */
-    private boolean isHealedAfterARead(RespClient client, FrameScanner.Frame jump) throws IOException {
+    private boolean isHealedAfterARead(RespClient client, FrameScanner.Frame jump)
+            throws IOException {
         var _ = attempt(client, "EPSCAN", jump.partitionId(), "-", "+", "COUNT", 3);
-        return framesOf("node1").stream().anyMatch(frame -> frame.kind() == FrameKind.LOST && frame.start() == jump.start());
+        return framesOf("node1").stream()
+                .anyMatch(frame -> frame.kind() == FrameKind.LOST && frame.start() == jump.start());
     }
 
     @Test
@@ -354,7 +391,12 @@ checkRestored(client);
                     model.append(client, 0);
                     last[0] = call(client, "EPSEQ", 0).number();
                 });
-        corrupt("new", framesOf("new").stream().filter(frame -> frame.kind() == FrameKind.EVENTS).toList().getLast());
+        corrupt(
+                "new",
+                framesOf("new").stream()
+                        .filter(frame -> frame.kind() == FrameKind.EVENTS)
+                        .toList()
+                        .getLast());
         var _ = corruptFirstJump("new");
 
         run("repair --dir new --accept-loss --yes");
@@ -400,11 +442,13 @@ checkRestored(client);
     }
 
     private void sealFirstSegment(String directory) throws IOException {
-        serve(directory, (client, _) -> {
-            for (int i = 0; i < 12; i++) {
-                model.append(client, 0, /* metadataBytes= */ 100_000);
-            }
-        });
+        serve(
+                directory,
+                (client, _) -> {
+                    for (int i = 0; i < 12; i++) {
+                        model.append(client, 0, /* metadataBytes= */ 100_000);
+                    }
+                });
     }
 
     private List<FrameScanner.Frame> framesOf(String directory) throws IOException {
