@@ -564,7 +564,6 @@ public final class BackupTarget implements AutoCloseable {
                 copy.lengthBytes());
     }
 
-    /** Returns the path of a segment copy, for messages. */
     /** Reads the positions of the partitions at the start of a segment copy. */
     List<Position> checkpointOf(SegmentCopy copy, SegmentId segment) throws IOException {
         FileWindow window = new FileWindow(open(copy), _ -> {}, FileWindow.BLOCK_BYTES);
@@ -580,6 +579,7 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
+    /** Returns the path of a segment copy, for messages. */
     public String describe(SegmentCopy copy) {
         return device.describe(copy.file());
     }
