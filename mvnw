@@ -51,7 +51,7 @@ export MAVEN_OPTS
 if maven_version=$(mvn -v 2>/dev/null) && printf '%s\n' "$maven_version" | awk '
   match($0, /Apache Maven [0-9.]+/) {
     split(substr($0, RSTART + 13, RLENGTH - 13), v, ".")
-    found = v[1] > 3 || v[1] == 3 && (v[2] > 8 || v[2] == 8 && v[3] >= 6)
+    found = v[1] > 3 || v[1] == 3 && v[2] >= 10
   }
   END { exit !found }'; then
   run_maven "$(printf '%s\n' "$maven_version" | sed -n 's/.*Maven home: //p')" mvn "$@"
@@ -201,7 +201,7 @@ fi
 mkdir -p -- "${MAVEN_HOME%/*}"
 
 # Download and Install Apache Maven
-echo "mvnw: there is no Maven of version 3.8.6 or later on the PATH; downloading one, once" >&2
+echo "mvnw: there is no Maven of version 3.10 or later on the PATH; downloading one, once" >&2
 verbose "Couldn't find MAVEN_HOME, downloading and installing it ..."
 verbose "Downloading from: $distributionUrl"
 verbose "Downloading to: $TMP_DOWNLOAD_DIR/$distributionUrlName"

@@ -61,44 +61,44 @@
     <!-- A module without documented types sets this to package. See the profile release. -->
     <emptyJavadoc.phase>none</emptyJavadoc.phase>
 
-    <agrona.version>2.6.0</agrona.version>
+    <agrona.version>2.7.2</agrona.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <error-prone.version>2.49.0</error-prone.version>
+    <error-prone.version>2.54.0</error-prone.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <h2.version>2.5.252</h2.version>
+    <h2.version>2.6.260</h2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hikari.version>7.1.0</hikari.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jackson3.version>3.1.8</jackson3.version>
     <jctools.version>4.0.7</jctools.version>
     <jedis.version>8.0.2</jedis.version>
-    <jgroups.version>5.5.7.Final</jgroups.version>
+    <jgroups.version>5.5.9.Final</jgroups.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kerby.version>2.1.2</kerby.version>
     <kotlin.version>2.2.21</kotlin.version>
-    <lettuce.version>7.7.0.RELEASE</lettuce.version>
-    <logback.version>1.6.6</logback.version>
-    <mariadb.version>3.5.11</mariadb.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <logback.version>1.6.10</logback.version>
+    <mariadb.version>4.0.0</mariadb.version>
     <micrometer.version>1.16.9</micrometer.version>
-    <mysql.version>9.6.0</mysql.version>
+    <mysql.version>26.10.0</mysql.version>
     <!-- 4.2.19 and 4.2.20 lack some of the native artifacts. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <!-- The oldest line that the starter is for; examples/spring has the newest. -->
     <spring-boot.version>4.0.10</spring-boot.version>
-    <spring-data-redis.version>4.1.1</spring-data-redis.version>
+    <spring-data-redis.version>4.2.1</spring-data-redis.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <zstd-jni.version>1.5.7-28</zstd-jni.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
 
     <!-- One line, because javac takes a plugin and its options as one argument. -->
     <error-prone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF</error-prone.plugin>
@@ -427,12 +427,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -462,17 +462,17 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>org.jreleaser</groupId>
           <artifactId>jreleaser-maven-plugin</artifactId>
-          <version>1.23.0</version>
+          <version>1.26.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -499,7 +499,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>versions</id>
@@ -509,7 +509,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.6,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,)</version>
@@ -523,12 +523,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.15.0</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
         </configuration>
@@ -536,7 +536,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- With C1 alone, the default code cache is so small that it triggers full collections. -->
           <argLine>${jvm.flags} -ea -Xmx1g -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
@@ -856,7 +856,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>

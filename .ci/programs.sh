@@ -39,12 +39,6 @@ install_command() { # command, packages and options of conda-forge
   has_command "$1" || { install_conda "$@" && PATH=$PATH:$programs/$1/bin; }
 }
 
-# The TypeScript client's read models and examples need a later Node.js than the rest of the client.
-install_recent_node() {
-  node -e 'require("node:sqlite"); assert(process.features.typescript)' \
-    || { install_conda recent-node nodejs=22 && export RECENT_NODE=$programs/recent-node/bin/node; }
-}
-
 install_kafka() {
   sierra-system-tests/kafka/run install
 }
@@ -85,12 +79,11 @@ install_programs() {
   install package mariadb-server /usr/sbin/mariadbd
   install package chromium /usr/bin/chromium
   install package python3-venv '/usr/lib/python3*/ensurepip'
-  install command go go-nocgo
-  install command npm nodejs
+  install command go go-nocgo=1.27
+  install command npm nodejs=26
   install command gradle --no-deps gradle
   install command duckdb duckdb-cli
   install command weed seaweedfs
-  install recent_node
   install conda mysql mysql-server
   export MYSQLD=$programs/mysql/bin/mysqld # not on the PATH, where MariaDB has programs of the same names
   install conda kubernetes etcd kubernetes-server kubernetes-client # for bin/soak, which must not change the keys

@@ -29,7 +29,7 @@ class Aggregates:
         self.versions = store.directory / "versions"
         self.versions.write_bytes(array("i", [events] * streams).tobytes())
 
-    def with_fields(self) -> "Aggregates":
+    def with_fields(self) -> Aggregates:
         """Returns the same streams, loaded with only the fields that the other stores return."""
         selected = copy.copy(self)
         selected.name += " with `FIELDS`"
@@ -68,7 +68,7 @@ class Build(Aggregates):
             loads = pool.submit(self.generate, 50, "ESCAN $1 $2 $3", "")
             return self.append(1), loads.result()
 
-    def copy_from(self, other: "Build") -> None:
+    def copy_from(self, other: Build) -> None:
         """Replaces the data, so that both builds read the same files."""
         with self.store.stopped(), other.store.stopped():
             shutil.rmtree(self.store.data)

@@ -40,7 +40,7 @@ class LocalCluster:
         self.environment |= {f"SIERRA_{name.upper()}": str(value) for name, value in settings.items()}
         self.nodes: dict[int, subprocess.Popen[bytes]] = {}
 
-    def __enter__(self) -> "LocalCluster":
+    def __enter__(self) -> LocalCluster:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class Contender(Protocol):
@@ -22,10 +22,9 @@ MAX_WARM_UP_SECONDS = 120
 # A store is warm once the JIT compilers use less than this share of a core during a turn.
 MAX_COMPILER_LOAD = 0.08
 
-S = TypeVar("S", bound=Contender)
 
 # Measures a store once, and returns the figure of each row.
-Workload = Callable[[S], Mapping[str, float]]
+type Workload[S: Contender] = Callable[[S], Mapping[str, float]]
 
 
 def wait_until_idle() -> None:
@@ -60,7 +59,7 @@ def compiler_seconds() -> float:
     return nanos / 1e9
 
 
-def warm_up(store: S, workloads: Sequence[Workload[S]], awaits_jit: bool) -> None:
+def warm_up[S: Contender](store: S, workloads: Sequence[Workload[S]], awaits_jit: bool) -> None:
     deadline = time.monotonic() + MAX_WARM_UP_SECONDS
     while (started := time.monotonic()) < deadline:
         before = compiler_seconds()
@@ -71,7 +70,7 @@ def warm_up(store: S, workloads: Sequence[Workload[S]], awaits_jit: bool) -> Non
     print(f"warning: the figures of {store.name} include some JIT warm-up", file=sys.stderr)
 
 
-def compare(
+def compare[S: Contender](
     title: str,
     stores: Sequence[S],
     workloads: Sequence[Workload[S]],

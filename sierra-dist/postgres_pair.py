@@ -59,7 +59,7 @@ class PostgresPair:
         if OWNER:
             shutil.chown(self._directory, OWNER)
 
-    def __enter__(self) -> "PostgresPair":
+    def __enter__(self) -> PostgresPair:
         return self
 
     def __exit__(self, *_: object) -> None:

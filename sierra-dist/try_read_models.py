@@ -117,7 +117,7 @@ class Load:
         self._threads = ThreadPoolExecutor(len(deployments))
         self._clients = {each: self._threads.submit(each.deposit_until, self._stop) for each in deployments}
 
-    def __enter__(self) -> "Load":
+    def __enter__(self) -> Load:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -10,7 +10,7 @@ cd target/drivers
 if ! cmp -s ../../build-drivers.sh installed; then
   python3 -m venv --clear venv
   venv/bin/pip install --quiet redis==8.2.1
-  npm install --prefix . --ignore-scripts --no-audit --no-fund redis@6.4.0 typescript@5.9.3 @types/node@20.19.43
+  npm install --prefix . --ignore-scripts --no-audit --no-fund redis@6.4.0 typescript@7.1.2 @types/node@26.6.13
   cp ../../build-drivers.sh installed
 fi
 

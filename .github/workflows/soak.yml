@@ -21,7 +21,11 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
       - uses: actions/setup-node@v5
-        with: {node-version: 22}
+        with: {node-version: 26}
+      - uses: actions/setup-python@v6
+        with: {python-version: '3.15'}
+      - uses: actions/setup-go@v6
+        with: {go-version: '1.27', cache: false}
       - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
       - name: Run bin/soak as root, which the installations and the disk and network faults need

@@ -35,7 +35,7 @@ compile_builder() {
   builder=$root/target/builder/$({ cat "$sources"/*.java && echo "$maven_home"; } | cksum | cut -d ' ' -f 1)
   [ ! -f "$builder/META-INF/sisu/javax.inject.Named" ] || return 0
   mkdir -p "$builder/META-INF/sisu" || return 1
-  # The dependency injection of Maven 3.8 cannot read newer class files.
+  # Maven's dependency injection may not read the newest class files.
   "$JAVA_HOME/bin/javac" --release 11 -proc:none -cp "$maven_home/lib/*" -d "$builder" "$sources"/*.java \
     2>"$builder/javac.log" || return 1
   printf 'io.sierra.build.%s\n' BuildReporter OverlappingBuilder >"$builder/META-INF/sisu/javax.inject.Named"

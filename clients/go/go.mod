@@ -1,6 +1,6 @@
 module example.invalid/owner/sierradb.git/clients/go
 
-go 1.26.0
+go 1.27.0
 
 require github.com/redis/go-redis/v9 v9.24.0
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the five workers, each with a group of its own, on the first of three nodes while entries are added. Kills each
 # node (-9) and starts it again. Then checks that every worker has handled every entry, and none after its
-# acknowledgement. Needs redis-cli, a JDK 25, Python 3, Node.js 20 and Go; fetches the libraries.
+# acknowledgement. Needs redis-cli, a JDK 25, Python 3, Node.js and Go; fetches the libraries.
 #
 #   docs/examples/run-workers.sh [work directory] [first of six ports]
 #

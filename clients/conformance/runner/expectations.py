@@ -24,7 +24,7 @@ def _matches(field: str, wanted: Any, result: dict[str, Any]) -> bool:
     if field not in result:
         return False
     if field in _RECORD_LISTS:
-        return len(wanted) == len(result[field]) and all(map(_has_fields, wanted, result[field]))
+        return len(wanted) == len(result[field]) and all(map(_has_fields, wanted, result[field], strict=True))
     return _text(wanted) == _text(result[field])
 
 

@@ -1,6 +1,6 @@
 module example.invalid/owner/sierradb.git/clients/go/sierraotel
 
-go 1.26.0
+go 1.27.0
 
 require (
 	go.opentelemetry.io/otel v1.48.0

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from typing import Concatenate, ParamSpec, TypeVar, overload
+from typing import Concatenate, overload
 
 from redis.asyncio import Redis
 
@@ -27,9 +27,6 @@ from ._reset import Reset, ResetOptions
 from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import AsyncTransaction, run_async_decision
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class AsyncStore(BaseStore):
@@ -73,7 +70,7 @@ class AsyncStore(BaseStore):
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
         return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed)
 
-    async def fold(
+    async def fold[T](
         self,
         stream: str,
         initial: Initial[T],
@@ -89,7 +86,7 @@ class AsyncStore(BaseStore):
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
         return await _writes.erase(self._new_call(), stream)
 
-    async def decide(
+    async def decide[**P, T](
         self, decision: Callable[Concatenate[AsyncTransaction, P], Awaitable[T]], /, *args: P.args, **kwargs: P.kwargs
     ) -> T:
         """Runs a decision, stores its events exactly once, and returns its result. See `Store.decide`."""
@@ -97,7 +94,7 @@ class AsyncStore(BaseStore):
         return outcome.result
 
     @overload
-    async def execute(
+    async def execute[T](
         self, decision: Callable[[AsyncTransaction], Awaitable[T]], /, *, metadata: object = None
     ) -> Outcome[T]: ...
 
@@ -175,7 +172,7 @@ class AsyncStore(BaseStore):
         options = ProjectOptions(handler, filter, tables, on_deletion, allow_expired, until_caught_up)
         await Projection(self._pool, name, db, options, self._stop_condition(stop)).run()
 
-    async def wait_for(
+    async def wait_for[T](
         self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, tables: Sequence[str] | None = None
     ) -> None:
         """Waits until a read model shows a decision. See `Store.wait_for`."""

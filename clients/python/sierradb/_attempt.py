@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from ._call import Call, log
 from ._errors import SierraError, TrimmedError, WrongVersionError
@@ -13,8 +12,6 @@ from ._metadata import Metadata
 from ._protocol import EMPTY, Command
 from ._reads import History, Range, current_versions, load
 from ._writes import Appended, Write, commit, condition, try_append_many
-
-T = TypeVar("T")
 
 
 class Attempt:
@@ -34,13 +31,13 @@ class Attempt:
         self._is_consistent = True
         self._writes: list[Write] = []
 
-    def __enter__(self) -> "Attempt":
+    def __enter__(self) -> Attempt:
         return self
 
     def __exit__(self, *exception: object) -> None:
         self.is_finished = True
 
-    def successor(self) -> "Attempt":
+    def successor(self) -> Attempt:
         """Returns the attempt after a conflict, which reads only new events."""
         for history in self._histories.values():
             reparse(history.events)  # now, because any time between the read and the commit invites another conflict
@@ -58,7 +55,7 @@ class Attempt:
             self._pin(history)
         return [self._events(wanted, allow_trimmed) for wanted in ranges]
 
-    async def fold(self, fold: Fold[T]) -> T:
+    async def fold[T](self, fold: Fold[T]) -> T:
         try:
             return await fold.run(self._call, self._versions.get(fold.stream), self._pin)
         except Overtaken:

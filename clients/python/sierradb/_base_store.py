@@ -3,15 +3,13 @@
 import asyncio
 import threading
 from collections.abc import Callable, Sequence
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from ._call import Call
 from ._deadline import Deadline, require_seconds
 from ._endpoint import Endpoint
 from ._pool import AsyncPool, BlockingPool, Pool
 from ._tracing import tracing_for
-
-S = TypeVar("S", bound="BaseStore")
 
 
 class BaseStore:
@@ -23,7 +21,7 @@ class BaseStore:
         self._timeout = require_seconds("timeout", timeout)
 
     @classmethod
-    def connect(
+    def connect[S: BaseStore](
         cls: type[S], url: str, /, *more_urls: str, timeout: float = 30, tracing: bool = False, **options: object
     ) -> S:
         """Returns a store that connects on demand, and moves to the next URL after an error or silence.

@@ -9,14 +9,12 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import Future
 from contextvars import copy_context
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 NEEDS_ASYNC_STORE = "Store cannot run an async function: use AsyncStore"
 
 
-def run(coroutine: Coroutine[object, None, T]) -> T:
+def run[T](coroutine: Coroutine[object, None, T]) -> T:
     """Runs a coroutine that never suspends."""
     try:
         coroutine.send(None)
@@ -55,7 +53,7 @@ def start_thread(target: Callable[[], None], name: str) -> threading.Thread:
     return thread
 
 
-def call_in_thread(function: Callable[[], T], timeout: float | None = None) -> Future[T]:
+def call_in_thread[T](function: Callable[[], T], timeout: float | None = None) -> Future[T]:
     """Returns when the function has ended, or after the timeout."""
     outcome: Future[T] = Future()
 

@@ -49,7 +49,7 @@ class Call:
         self._pool.start_background(work)
 
     @contextmanager
-    def aside(self, seconds: float) -> Iterator["Call"]:
+    def aside(self, seconds: float) -> Iterator[Call]:
         """Yields a call for optional work, whose time and whose unknown outcomes do not count for this call."""
         began_at = monotonic()
         try:

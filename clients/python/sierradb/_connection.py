@@ -9,7 +9,7 @@ import socket
 import struct
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Iterable, Sequence
-from typing import Protocol, TypeVar, cast
+from typing import Protocol, cast
 
 import redis
 import redis.asyncio
@@ -19,8 +19,6 @@ from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._protocol import Command, Reply
 from ._tls import TlsContexts
-
-T = TypeVar("T")
 
 _SMALL_REQUEST_BYTES = 4096  # fits into the send buffer of a socket, so sending never waits
 _hiredis = importlib.import_module("hiredis") if redis.utils.HIREDIS_AVAILABLE else None
@@ -49,7 +47,7 @@ class Connection(ABC):
         """Closes the connection at once, and discards unsent data."""
 
 
-def _private(connection: object, name: str, kind: type[T]) -> T | None:
+def _private[T](connection: object, name: str, kind: type[T]) -> T | None:
     value = getattr(connection, name, None)
     return value if isinstance(value, kind) else None
 
@@ -119,7 +117,7 @@ class BlockingConnection(Connection):
     def is_alive(self) -> bool:
         try:
             return not self._redis.can_read()
-        except (redis.RedisError, OSError):
+        except redis.RedisError, OSError:
             return False
 
     async def close(self) -> None:
@@ -160,7 +158,7 @@ class AsyncConnection(Connection):
                 replies.append(error.with_traceback(None))
         return replies
 
-    async def _limit(self, operation: Coroutine[object, None, T], deadline: Deadline) -> T:
+    async def _limit[T](self, operation: Coroutine[object, None, T], deadline: Deadline) -> T:
         task = asyncio.create_task(operation)
         try:
             while not task.done():
@@ -183,6 +181,6 @@ class AsyncConnection(Connection):
         await self._redis.disconnect(nowait=True)
 
 
-def ignore_outcome(task: asyncio.Task[T]) -> None:
+def ignore_outcome[T](task: asyncio.Task[T]) -> None:
     if not task.cancelled():
         task.exception()

@@ -5,7 +5,6 @@ from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager
 from functools import partial
-from typing import TypeAlias
 from weakref import WeakValueDictionary
 
 from ._blocking import resolve
@@ -20,7 +19,7 @@ from ._psycopg_upkeep import PsycopgUpkeep
 from ._reservation import Reservation, Upkeep
 from ._session import Db, Silence, TemporaryFailure, is_instance, is_scoped_session
 
-Alternative: TypeAlias = Callable[[Callable[[], bool]], "Database"]  # takes the condition for a stop
+type Alternative = Callable[[Callable[[], bool]], "Database"]  # takes the condition for a stop
 
 _CONNECT_SECONDS = 15
 _REOPEN_SECONDS = 30  # for a connection that may have had other hosts
@@ -43,7 +42,7 @@ class Database(ABC):
         self._is_stopped = is_stopped
 
     @staticmethod
-    def of(db: Db, pool: Pool, is_stopped: Callable[[], bool], *, runs_handlers: bool) -> "Database":
+    def of(db: Db, pool: Pool, is_stopped: Callable[[], bool], *, runs_handlers: bool) -> Database:
         pool.adopt()
         if is_sqlite(db):
             return _SharedConnection(db, pool, is_stopped)
@@ -135,7 +134,7 @@ class Database(ABC):
 class _ConnectionFactory(Database):
     """Keeps one connection until that connection is lost."""
 
-    _current: "_SharedConnection | None" = None  # a function may return the same connection to several calls
+    _current: _SharedConnection | None = None  # a function may return the same connection to several calls
     _is_remote = False  # until this is known, the function may return a SQLite connection that is tied to its thread
 
     def alternatives(self, busy: Dialect) -> list[Alternative]:

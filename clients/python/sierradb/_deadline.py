@@ -40,7 +40,7 @@ class Deadline:
     def extend(self, seconds: float) -> None:
         self._end += seconds
 
-    def within(self, seconds: float) -> "Deadline":
+    def within(self, seconds: float) -> Deadline:
         """Returns a deadline that passes after `seconds` at the latest."""
         return Deadline(min(seconds, self._end - monotonic()), self._is_stopped)
 

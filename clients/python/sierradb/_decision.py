@@ -2,7 +2,6 @@
 
 import hashlib
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from ._attempt import Attempt
 from ._call import Call
@@ -14,13 +13,11 @@ from ._reads import Range
 from ._turns import Contender
 from ._writes import Appended
 
-T = TypeVar("T")
-
 RECEIPT = "RequestCompleted"
 
 
 @dataclass(frozen=True)
-class Outcome(Generic[T]):
+class Outcome[T]:
     """What `execute` has done.
 
     Attributes:
@@ -54,7 +51,7 @@ class Execution:
         self.attempt = Attempt(call, Metadata(metadata, call.tracing.capture()), earlier={})
         self._contender = Contender(call.turns)
 
-    def __enter__(self) -> "Execution":
+    def __enter__(self) -> Execution:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
@@ -66,7 +63,7 @@ class Execution:
         (receipts,) = await self.attempt.read([Range(key, last=1)], allow_trimmed=True)
         return self._outcome_of(receipts[0]) if receipts else None
 
-    async def commit(self, result: T) -> Outcome[T] | None:
+    async def commit[T](self, result: T) -> Outcome[T] | None:
         """Stores the attempt's events. After a conflict, prepares the next attempt and returns None."""
         if self._key is not None:
             return await self._commit_with_receipt(self._key, result)
@@ -108,7 +105,7 @@ class Execution:
             return None
         return self._outcome(parse(receipt)["result"], versions, appended)
 
-    def _outcome(self, result: T, versions: dict[str, int], appended: Appended) -> Outcome[T]:
+    def _outcome[T](self, result: T, versions: dict[str, int], appended: Appended) -> Outcome[T]:
         return Outcome(
             result,
             versions,

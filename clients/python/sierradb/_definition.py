@@ -18,7 +18,7 @@ class Selection:
     version: int
 
     @staticmethod
-    def of(filter: Filter) -> "Selection":
+    def of(filter: Filter) -> Selection:
         if not isinstance(filter, Filter):
             raise TypeError(f"filter must be like Filter(names=['OrderPlaced']), not {filter!r}")
         names = frozenset(as_sequence(filter.names) or ()) - {ERASED}
@@ -59,13 +59,13 @@ class Definition:
     is_fixed: bool = False
 
     @staticmethod
-    def parse(text: str | None, version: int) -> "Definition | None":
+    def parse(text: str | None, version: int) -> Definition | None:
         """Ignores a definition of another version than the token's, because older clients change only the token."""
         try:
             fields = json.loads(text or "")
             selection = Selection(frozenset(fields["names"]), frozenset(fields["prefixes"]), fields["version"])
             tables, filled = frozenset(fields["tables"]), frozenset(fields["filled"])
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             return None
         if selection.version != version or not tables:
             return None

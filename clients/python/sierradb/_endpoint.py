@@ -41,12 +41,12 @@ class Endpoint:
         self.address: str = options.get("path") or f"{options.get('host', 'localhost')}:{options.get('port', 6379)}"
 
     @classmethod
-    def of_client(cls, client: redis.Redis | redis.asyncio.Redis) -> "Endpoint":
+    def of_client(cls, client: redis.Redis | redis.asyncio.Redis) -> Endpoint:
         pool = client.connection_pool
         return cls(pool.connection_class, {**pool.connection_kwargs, "max_connections": pool.max_connections})
 
     @classmethod
-    def of_url(cls, url: str, options: Mapping[str, object], *, is_async: bool) -> "Endpoint":
+    def of_url(cls, url: str, options: Mapping[str, object], *, is_async: bool) -> Endpoint:
         if not isinstance(url, str) or url.count("://") > 1:
             raise TypeError("pass each URL as a separate string, as in connect(*urls)")
         if not _has_valid_address(url):  # the errors of the parsers would quote a part of the password

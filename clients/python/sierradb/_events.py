@@ -2,15 +2,12 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
-from typing import Generic, TypeAlias, TypeVar
+from datetime import UTC, datetime, timedelta
 from uuid import UUID
 
 from ._json import Json, parse
 
-T = TypeVar("T")
-
-EPOCH = datetime.fromtimestamp(0, timezone.utc)
+EPOCH = datetime.fromtimestamp(0, UTC)
 ERASED = "$erased"  # the name of an erased event
 EVENT_VERSION = "event_version"  # a key of the metadata
 ROW_FIELDS = (
@@ -23,7 +20,7 @@ ROW_FIELDS = (
     b"partition_id",
     b"partition_sequence",
 )
-Row: TypeAlias = tuple[bytes, int, int, bytes, bytes | None, bytes | None, int, int]
+type Row = tuple[bytes, int, int, bytes, bytes | None, bytes | None, int, int]
 
 
 @dataclass(frozen=True)
@@ -41,15 +38,15 @@ class NewEvent:
     event_version: int = 1
 
 
-class _lazy(Generic[T]):
-    """Like `functools.cached_property`, which before Python 3.12 takes one lock for all instances."""
+class _lazy[T]:
+    """Like `functools.cached_property`, which would convert all lazy fields by reading `__dict__`."""
 
-    def __init__(self, compute: Callable[["Event"], T], name: str = "") -> None:
+    def __init__(self, compute: Callable[[Event], T], name: str = "") -> None:
         self._compute = compute
         self._name = name or compute.__name__
         self.__doc__ = compute.__doc__
 
-    def __get__(self, event: "Event | None", owner: type | None = None) -> T:
+    def __get__(self, event: Event | None, owner: type | None = None) -> T:
         if event is None:
             return self  # type: ignore[return-value]
         value = _attributes(event)[self._name] = self._compute(event)
@@ -141,7 +138,7 @@ def fields_of(event: Event) -> dict[str, Json]:
     """Returns a stored event's metadata if that is a JSON object, and otherwise no fields."""
     try:
         metadata = parse(event.metadata)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return metadata if isinstance(metadata, dict) else {}
 

@@ -5,12 +5,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from numbers import Real
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ._events import EPOCH, ROW_FIELDS, Event, decode
 from ._protocol import Argument, Command, Reply, as_map, to_millis
 
-Start: TypeAlias = Literal["start", "latest"] | datetime
+type Start = Literal["start", "latest"] | datetime
 
 MAX_DELAY = timedelta(days=1)
 PAGE_FIELDS = ("FIELDS", 1 + len(ROW_FIELDS), "stream_id", *ROW_FIELDS)

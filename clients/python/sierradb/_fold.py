@@ -3,7 +3,6 @@
 import inspect
 from collections.abc import Callable
 from types import CoroutineType
-from typing import Generic, TypeAlias, TypeVar
 
 from ._call import Call
 from ._errors import TrimmedError
@@ -14,8 +13,7 @@ from ._reads import History, HistoryPage, Range, load
 from ._snapshots import SnapshotCache, Snapshots, warn_of_unsupported_state
 from ._state_json import StateFormat, UnsupportedState
 
-T = TypeVar("T")
-Evolve: TypeAlias = Callable[[T, Event], T]
+type Evolve[T] = Callable[[T, Event], T]
 
 _ASYNC_EVOLVE = "evolve must not be async: it only computes the next state from a state and an event"
 
@@ -24,7 +22,7 @@ class Overtaken(TrimmedError):
     """A trim or a deletion has removed events between two pages."""
 
 
-class Fold(Generic[T]):
+class Fold[T]:
     """One call of `fold`. With or without snapshots, the result is that of a full replay."""
 
     def __init__(

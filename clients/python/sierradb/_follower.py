@@ -3,7 +3,6 @@
 import math
 from collections.abc import Callable
 from datetime import datetime
-from typing import TypeAlias
 
 from ._call import BLOCK_MILLIS, Call
 from ._deadline import Deadline
@@ -24,7 +23,7 @@ from ._feed import (
 from ._pool import Pool
 from ._protocol import Argument, Reply, as_map
 
-NeedsEvent: TypeAlias = Callable[[str, str], bool]  # takes a stream and the name of an event
+type NeedsEvent = Callable[[str, str], bool]  # takes a stream and the name of an event
 
 _PAUSE_SECONDS = 0.05
 

@@ -4,13 +4,12 @@ import inspect
 from collections.abc import Callable
 from decimal import Decimal
 from numbers import Number
-from typing import TypeAlias, TypeVar, cast
+from typing import cast
 
-T = TypeVar("T")
-Initial: TypeAlias = Callable[[], T] | float | Decimal | str | None  # `float` includes `int` and `bool`
+type Initial[T] = Callable[[], T] | float | Decimal | str | None  # `float` includes `int` and `bool`
 
 
-def new_state(initial: Initial[T]) -> T:
+def new_state[T](initial: Initial[T]) -> T:
     if initial is None or isinstance(initial, (str, Number)):
         return cast(T, initial)
     if not callable(initial):

@@ -10,10 +10,10 @@ from datetime import date, time
 from decimal import Decimal
 from enum import Enum
 from functools import lru_cache
-from typing import Any, Protocol, TypeAlias, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 from uuid import UUID
 
-Json: TypeAlias = Any  # as in the json module, only the application knows the shape
+type Json = Any  # as in the json module, only the application knows the shape
 
 # Two keys collide only if one is a number, a bool or None. The second of the two follows a comma.
 _CONVERTED_KEY = re.compile(r',"(?:[-0-9][-+.e0-9]*|true|false|null)":')

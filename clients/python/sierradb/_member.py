@@ -6,7 +6,6 @@ import secrets
 import socket
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 from ._call import BLOCK_MILLIS, Call, log
 from ._deadline import Deadline, require_seconds
@@ -20,7 +19,7 @@ from ._protocol import Argument, Command, Reply, as_map
 from ._schedule import Schedule
 from ._snapshots import unmask_snapshot
 
-Handler: TypeAlias = Callable[[Event], object]
+type Handler = Callable[[Event], object]
 
 EXTENSION_INTERVAL_SECONDS = 1
 _EXTENSION_MILLIS = 30_000
@@ -208,7 +207,7 @@ class Member:
 def _decode_page(reply: Reply) -> Page:
     page = decode_page(reply)
     former_names = (row[-1] for row in as_map(reply)[b"events"])
-    return replace(page, events=list(map(unmask_snapshot, page.events, former_names)))
+    return replace(page, events=list(map(unmask_snapshot, page.events, former_names, strict=True)))
 
 
 def _unique_name() -> str:

@@ -2,14 +2,13 @@
 
 import re
 from collections.abc import Sequence
-from typing import TypeAlias
 from uuid import UUID, uuid5
 
 from redis import ResponseError
 
 from ._memory_log import Append, Check, Later, Stream
 
-Words: TypeAlias = Sequence[bytes]
+type Words = Sequence[bytes]
 
 _KEY_NAMESPACE = UUID("219bd637-e279-53e9-9e2b-eabe5d9120cc")
 _MAX_ID_BYTES = 255

@@ -70,7 +70,7 @@ class OpenTelemetryTracing(Tracing):
         ) as span:
             try:
                 yield
-            except (Delay, Stopped):
+            except Delay, Stopped:
                 raise
             except BaseException as error:  # the timeout of an async handler is a cancellation
                 _record_failure(span, error)

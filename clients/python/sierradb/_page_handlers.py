@@ -1,7 +1,6 @@
 """Calls the application's handlers for the events of a page."""
 
 from collections.abc import Callable, Collection, Iterable
-from typing import TypeAlias
 
 from ._blocking import refuse_generator
 from ._event_kinds import TOMBSTONES, is_application_event, is_deletion
@@ -11,7 +10,7 @@ from ._handlers import failure_of, require_function
 from ._pool import Pool
 from ._session import Db
 
-ProjectionHandler: TypeAlias = Callable[[Db, Event], object]
+type ProjectionHandler = Callable[[Db, Event], object]
 
 
 class Stopped(Exception):

@@ -173,7 +173,7 @@ class Pool(ABC):
             if self._handshake_timeouts[node] != earlier_timeouts:
                 raise ConnectionError("the node does not answer new connections")
             return await self._open(self.endpoints[node], deadline)
-        except (TimeoutError, redis.TimeoutError):
+        except TimeoutError, redis.TimeoutError:
             if deadline.remaining():
                 self._handshake_timeouts[node] += 1
             raise

@@ -1,11 +1,11 @@
 """The types of commands and replies."""
 
 from datetime import timedelta
-from typing import Any, TypeAlias
+from typing import Any
 
-Argument: TypeAlias = bytes | str | int
-Command: TypeAlias = tuple[Argument, ...]
-Reply: TypeAlias = Any  # the shape depends on the command
+type Argument = bytes | str | int
+type Command = tuple[Argument, ...]
+type Reply = Any  # the shape depends on the command
 
 MULTI: Command = (b"MULTI",)
 EXEC: Command = (b"EXEC",)

@@ -28,7 +28,7 @@ class ConnectionSettings:
         self._settings: list[Any] | None = None
 
     @staticmethod
-    def of(connection: Db) -> "ConnectionSettings":
+    def of(connection: Db) -> ConnectionSettings:
         if connection not in _settings_by_connection:
             _settings_by_connection[connection] = ConnectionSettings(connection)
         return _settings_by_connection[connection]
@@ -76,7 +76,7 @@ class ConnectionSettings:
         lookup = asyncio.get_running_loop().getaddrinfo if is_async else socket.getaddrinfo
         try:
             answers = await resolve(lookup(host, None, type=socket.SOCK_STREAM))
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             return True
         return all(answer[4][0] != address for answer in answers)
 

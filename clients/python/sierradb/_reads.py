@@ -21,7 +21,7 @@ class Range(NamedTuple):
     last: int | None = None
 
     @classmethod
-    def of(cls, stream: str, after: int | None = None, last: int | None = None) -> "Range":
+    def of(cls, stream: str, after: int | None = None, last: int | None = None) -> Range:
         if after is not None and after < EMPTY:
             raise ValueError(f"after must be a version or -1, not {after}")
         if last is not None and last < 1:
@@ -50,7 +50,7 @@ class History:
     all events: from the start, backward for `last`, or from the end of an earlier read. Later requests read forward.
     """
 
-    def __init__(self, wanted: Range, *, version: int | None = None, earlier: "History | None" = None) -> None:
+    def __init__(self, wanted: Range, *, version: int | None = None, earlier: History | None = None) -> None:
         """`version` replaces the leader's version. The events of an `earlier` read are reused if they still exist."""
         self.range = wanted
         self.events: list[Event] = []

@@ -14,7 +14,7 @@ from ._signal import Signal
 
 _LOST_REQUEST_SECONDS = 15  # a pool that checks a silent connection ignores the timeout
 
-_reservations: WeakValueDictionary[int, "Reservation"] = WeakValueDictionary()
+_reservations: WeakValueDictionary[int, Reservation] = WeakValueDictionary()
 _reservations_lock = threading.Lock()
 
 
@@ -53,7 +53,7 @@ class Reservation:
         self._requests: set[Deadline] = set()  # the calls of `getconn` that are in flight
 
     @staticmethod
-    def of(db: Db, upkeep: Upkeep) -> "Reservation":
+    def of(db: Db, upkeep: Upkeep) -> Reservation:
         with _reservations_lock:
             return _reservations.setdefault(id(db), Reservation(db, upkeep))
 

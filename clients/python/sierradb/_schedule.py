@@ -5,7 +5,7 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from time import monotonic
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 from uuid import UUID
 
 from ._call import log
@@ -19,7 +19,7 @@ _OUTCOME_PAGES = 200  # how long an outcome is kept, because a skipped or trimme
 _MAX_HOLDS = 1000
 _MAX_REASON_LENGTH = 256
 
-_Stream: TypeAlias = tuple[int, str]  # with explicit partition keys, an id can exist in several partitions
+type _Stream = tuple[int, str]  # with explicit partition keys, an id can exist in several partitions
 
 
 @dataclass(slots=True)

@@ -4,11 +4,11 @@ import sys
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
-from typing import Any, TypeAlias
+from typing import Any
 
 from ._deadline import Deadline
 
-Db: TypeAlias = Any  # a connection, a pool, a function or a sessionmaker: the client depends on no driver
+type Db = Any  # a connection, a pool, a function or a sessionmaker: the client depends on no driver
 
 LOCK_WAIT_SECONDS = 5  # for a lock or a free connection, before the next attempt
 

@@ -4,7 +4,7 @@ import asyncio
 import threading
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 
 class Signal(Protocol):
@@ -18,7 +18,7 @@ class Signal(Protocol):
         """Returns whether the flag is set, after `timeout` seconds at the latest."""
 
 
-SignalFactory: TypeAlias = Callable[[], Signal]
+type SignalFactory = Callable[[], Signal]
 
 
 class BlockingSignal:
@@ -36,7 +36,7 @@ class BlockingSignal:
 
 
 class AsyncSignal:
-    """Avoids `asyncio.wait_for`, which before Python 3.12 can swallow a cancellation."""
+    """Like `asyncio.Event`, but with a timeout, and not bound to one event loop."""
 
     def __init__(self) -> None:
         self._is_set = False

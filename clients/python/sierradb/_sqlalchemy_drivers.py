@@ -5,7 +5,7 @@ import sqlite3
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, closing
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from ._deadline import Deadline
 from ._dialect import Dialect
@@ -15,10 +15,8 @@ from ._session import TemporaryFailure, is_instance
 from ._sqlalchemy_maker import Maker
 from ._sqlalchemy_pool import Checkout
 from ._sqlalchemy_session import SqlAlchemySession
-from ._sqlite import NO_AUTHORIZER, count_changes, fetch_all, query_when_unlocked
+from ._sqlite import count_changes, fetch_all, query_when_unlocked
 from ._sqlite_dialect import SqliteDialect
-
-T = TypeVar("T")
 
 _UNAVAILABLE = ("08", "53", "55", "57")  # disconnected, out of resources, closed for connections, starting or stopping
 
@@ -122,11 +120,11 @@ class _Asyncpg(_Postgres):
             cursor.execute(sql, values)
             return cursor.fetchall(), cursor.rowcount
 
-    async def _in_time(self, statement: Awaitable[T]) -> T:
+    async def _in_time[T](self, statement: Awaitable[T]) -> T:
         try:
             with self._limits.for_reply():
                 return await statement
-        except asyncio.TimeoutError as error:
+        except TimeoutError as error:
             self.discard()
             raise TemporaryFailure("a statement has exceeded the engine's command_timeout") from error
 
@@ -172,7 +170,7 @@ class _Sqlite(SqlAlchemySession):
                 yield
         finally:
             if self.checkout.is_valid:
-                await self._in_thread(partial(self._sqlite.set_authorizer, NO_AUTHORIZER))
+                await self._in_thread(partial(self._sqlite.set_authorizer, None))
 
     def _is_in_transaction(self) -> bool:
         return self._sqlite.in_transaction
@@ -186,7 +184,7 @@ class _Sqlite(SqlAlchemySession):
     async def _query(self, sql: str, *values: str) -> list[Any]:
         return await self._in_thread(partial(fetch_all, self._sqlite, sql, *values))
 
-    async def _in_thread(self, function: Callable[[], T]) -> T:
+    async def _in_thread[T](self, function: Callable[[], T]) -> T:
         result: T = await self.connection._execute(function) if self._pool.is_async else function()
         return result
 

@@ -14,7 +14,7 @@ from ._reservation import PoolTimeout
 
 sqlalchemy = importlib.import_module("sqlalchemy")
 
-_pools: WeakValueDictionary[int, "EnginePool"] = WeakValueDictionary()
+_pools: WeakValueDictionary[int, EnginePool] = WeakValueDictionary()
 _pools_lock = threading.Lock()
 
 
@@ -40,7 +40,7 @@ class Checkout:
         self._record = pooled._connection_record
 
     @staticmethod
-    async def take(engine: Any, pool: Any) -> "Checkout":
+    async def take(engine: Any, pool: Any) -> Checkout:
         return Checkout(engine, pool, await call(engine, pool.connect))
 
     @property
@@ -60,7 +60,7 @@ class Checkout:
         is_too_old = -1 < pool._recycle < time.time() - record.starttime
         return bool(is_too_old or max(pool._invalidate_time, record._soft_invalidate_time) > record.starttime)
 
-    def reconnect(self) -> "Checkout":
+    def reconnect(self) -> Checkout:
         """Replaces an expired connection, and keeps its place in the pool."""
         self.is_broken = True
         self._pooled.dbapi_connection = self._record.get_connection()
@@ -101,7 +101,7 @@ class EnginePool:
         self._engine = engine
 
     @staticmethod
-    def of(engine: Any) -> "EnginePool":
+    def of(engine: Any) -> EnginePool:
         """The copies that `Engine.execution_options` returns share their dialect and their pool."""
         with _pools_lock:
             return _pools.setdefault(id(engine.dialect), EnginePool(engine))

@@ -1,7 +1,6 @@
 """Sessions on the module sqlite3."""
 
 import sqlite3
-import sys
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, closing, contextmanager
 from functools import cached_property
@@ -12,8 +11,6 @@ from ._deadline import Deadline
 from ._pool import Pool
 from ._session import IN_TRANSACTION, TRANSACTION_RULE, Session
 from ._sqlite_dialect import is_busy
-
-NO_AUTHORIZER = None if sys.version_info >= (3, 11) else lambda *_: sqlite3.SQLITE_OK
 
 _LOCK_POLL_SECONDS = 0.005
 
@@ -84,7 +81,7 @@ class SqliteSession(Session):
         try:
             yield
         finally:
-            self.connection.set_authorizer(NO_AUTHORIZER)
+            self.connection.set_authorizer(None)
 
     @cached_property
     def _allows_other_threads(self) -> bool:

@@ -9,14 +9,14 @@ from decimal import Decimal
 from enum import Enum
 from functools import lru_cache, partial
 from types import NoneType, UnionType
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
 from ._json import Json
 from ._state_equality import difference
 from ._state_types import declared_types, has_distinguishable_copies, is_anything, require_public_fields
 
-_Decoder: TypeAlias = Callable[[Json], Any]
+type _Decoder = Callable[[Json], Any]
 
 _MICROSECOND = timedelta(microseconds=1)
 _PLAIN = (NoneType, bool, int, float, str)

@@ -3,7 +3,7 @@
 import inspect
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from typing import Concatenate, ParamSpec, TypeVar, overload
+from typing import Concatenate, overload
 
 from redis import Redis
 from redis.asyncio import Redis as AsyncRedis
@@ -29,9 +29,6 @@ from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import Transaction
 from ._worker import Worker
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class Store(BaseStore):
@@ -85,7 +82,7 @@ class Store(BaseStore):
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
         return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed))
 
-    def fold(
+    def fold[T](
         self,
         stream: str,
         initial: Initial[T],
@@ -113,7 +110,9 @@ class Store(BaseStore):
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
         return run(_writes.erase(self._new_call(), stream))
 
-    def decide(self, decision: Callable[Concatenate[Transaction, P], T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    def decide[**P, T](
+        self, decision: Callable[Concatenate[Transaction, P], T], /, *args: P.args, **kwargs: P.kwargs
+    ) -> T:
         """Runs a decision, stores its events exactly once, and returns its result.
 
         The decision runs again if a stream that it has read changes first, so it must have no other effects.
@@ -122,7 +121,7 @@ class Store(BaseStore):
         return self.execute(lambda tx: decision(tx, *args, **kwargs)).result
 
     @overload
-    def execute(self, decision: Callable[[Transaction], T], /, *, metadata: object = None) -> Outcome[T]: ...
+    def execute[T](self, decision: Callable[[Transaction], T], /, *, metadata: object = None) -> Outcome[T]: ...
 
     @overload
     def execute(
@@ -237,7 +236,7 @@ class Store(BaseStore):
         options = ProjectOptions(handler, filter, tables, on_deletion, allow_expired, until_caught_up)
         run(Projection(self._pool, name, db, options, self._stop_condition(stop)).run())
 
-    def wait_for(
+    def wait_for[T](
         self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, tables: Sequence[str] | None = None
     ) -> None:
         """Waits until a read model shows a decision, whichever process runs `project`.

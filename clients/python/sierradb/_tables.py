@@ -55,17 +55,17 @@ class Tables:
     restricted: frozenset[str]
 
     @staticmethod
-    async def resolve(dialect: Dialect, read_model: str, names: Sequence[TableName]) -> "Tables":
+    async def resolve(dialect: Dialect, read_model: str, names: Sequence[TableName]) -> Tables:
         """Finds the tables that the application's own statements would use."""
         translations = dialect.session.schema_translations()
         translated = [TableName(translations.get(schema, schema), name) for schema, name in names]
         return await Tables._find(dialect, read_model, translated)
 
-    async def resolve_again(self, dialect: Dialect, read_model: str) -> "Tables":
+    async def resolve_again(self, dialect: Dialect, read_model: str) -> Tables:
         return await Tables._find(dialect, read_model, [TableName(self.schema, name) for name in sorted(self.names)])
 
     @staticmethod
-    async def _find(dialect: Dialect, read_model: str, names: Sequence[TableName]) -> "Tables":
+    async def _find(dialect: Dialect, read_model: str, names: Sequence[TableName]) -> Tables:
         found = []
         for name, table in zip(names, await dialect.find_tables(names), strict=True):
             if table is None:

@@ -4,7 +4,7 @@ import asyncio
 import inspect
 from collections.abc import Callable, Coroutine
 from datetime import datetime, timedelta
-from typing import Any, TypeVar
+from typing import Any
 
 from ._attempt import Attempt
 from ._blocking import resolve, run
@@ -14,8 +14,6 @@ from ._fold import Evolve, Fold
 from ._initial_state import Initial
 from ._reads import Range
 from ._snapshots import Snapshots
-
-T = TypeVar("T")
 
 _NOT_AWAITED = "the decision has not awaited a read: declare it with async def, and write await tx.read(...)"
 
@@ -67,7 +65,7 @@ class Transaction(_BaseTransaction):
         """Reads several streams in one round trip, and returns the events of each."""
         return run(self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed))
 
-    def fold(
+    def fold[T](
         self,
         stream: str,
         initial: Initial[T],
@@ -98,7 +96,7 @@ class AsyncTransaction(_BaseTransaction):
         """Reads several streams in one round trip, and returns the events of each."""
         return self._track(self._read([Range.of(stream) for stream in streams], allow_trimmed))
 
-    def fold(
+    def fold[T](
         self,
         stream: str,
         initial: Initial[T],
@@ -110,7 +108,7 @@ class AsyncTransaction(_BaseTransaction):
         """Returns the state after the stored events. See `Transaction.fold`."""
         return self._track(self._fold(Fold(stream, initial, evolve, snapshots, allow_trimmed)))
 
-    def _track(self, read: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
+    def _track[T](self, read: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
         self._reads.append(read)
         return read
 
@@ -125,7 +123,7 @@ class AsyncTransaction(_BaseTransaction):
             self._has_failed_read = True
             raise
 
-    async def _fold(self, fold: Fold[T]) -> T:
+    async def _fold[T](self, fold: Fold[T]) -> T:
         try:
             return await self._attempt.fold(fold)
         except BaseException:

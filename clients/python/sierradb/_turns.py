@@ -11,7 +11,7 @@ from ._signal import Signal, SignalFactory
 
 _TURN_SECONDS = 1  # a slower attempt loses its turn, so that a hanging decision blocks no others
 
-_enclosing: ContextVar["Contender | None"] = ContextVar("sierradb_contender", default=None)
+_enclosing: ContextVar[Contender | None] = ContextVar("sierradb_contender", default=None)
 
 
 class _Queue:

@@ -37,17 +37,17 @@ class Write:
     has_callers_id: bool
 
     @classmethod
-    def append(cls, stream: str, event: NewEvent, metadata: Metadata = NO_METADATA) -> "Write":
+    def append(cls, stream: str, event: NewEvent, metadata: Metadata = NO_METADATA) -> Write:
         command = (b"EAPPEND", stream, *_encode(event, metadata))
         return cls(stream, command, is_append=True, has_callers_id=event.id is not None)
 
     @classmethod
-    def deadline(cls, stream: str, after: timedelta | datetime, event: NewEvent, metadata: Metadata) -> "Write":
+    def deadline(cls, stream: str, after: timedelta | datetime, event: NewEvent, metadata: Metadata) -> Write:
         command = (b"ELATER", _due_time(after), stream, *_encode(event, metadata))
         return cls(stream, command, is_append=False, has_callers_id=event.id is not None)
 
     @classmethod
-    def deadline_cancellation(cls, stream: str) -> "Write":
+    def deadline_cancellation(cls, stream: str) -> Write:
         return cls(stream, (b"ELATER", b"NEVER", stream, b"EVENT_ID", new_id()), is_append=False, has_callers_id=False)
 
     def expecting(self, version: int | None) -> Command:

@@ -3,7 +3,7 @@
 import asyncio
 import os
 from collections.abc import Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import NoReturn
 
 from ._async_store import AsyncStore
@@ -80,7 +80,7 @@ class _AsyncMemoryPool(_MemoryPool, AsyncPool):
 
 
 def _real_time() -> datetime:
-    return datetime.now(timezone.utc)
+    return datetime.now(UTC)
 
 
 class _InMemory(BaseStore):

@@ -1,6 +1,5 @@
 """The read model of the tests, which has one row for each event."""
 
-import sys
 import time
 from contextlib import closing
 
@@ -16,9 +15,9 @@ MODES = {
     "sqlite-threads": {"check_same_thread": False, "isolation_level": None},
     "postgres": {"row_factory": psycopg.rows.dict_row, "cursor_factory": psycopg.RawCursor},
     "postgres-autocommit": {"autocommit": True},
+    "sqlite-autocommit": {"autocommit": True},
+    "sqlite-manual": {"autocommit": False},
 }
-if sys.version_info >= (3, 12):
-    MODES |= {"sqlite-autocommit": {"autocommit": True}, "sqlite-manual": {"autocommit": False}}
 
 only_sqlite = pytest.mark.parametrize("open_db", ["sqlite"], indirect=True)
 only_postgres = pytest.mark.parametrize("open_db", ["postgres"], indirect=True)

@@ -2,7 +2,7 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from uuid import UUID, uuid4
 
@@ -51,7 +51,7 @@ def test_events_read_back(store, stream):
     assert (first.id, first.stream, first.version, first.name) == (identified.id, stream, 0, "客户")
     assert (first.data, first.metadata, second.data, second.meta) == ({"total": "1.50"}, b"\xff", None, None)
     assert (second.partition, second.sequence) == (first.partition, first.sequence + 1)
-    assert abs(first.time - datetime.now(timezone.utc)) < timedelta(minutes=1)
+    assert abs(first.time - datetime.now(UTC)) < timedelta(minutes=1)
     first.data.clear()
     assert store.read_many(stream + "other", stream) == [[], [first, second]]
     assert store.read(stream)[0].data
@@ -222,7 +222,7 @@ def test_deadline_fires_unless_its_stream_changes(store, stream):
 def test_overdue_deadline_precedes_the_next_append(store, stream):
     taken = NewEvent("Due", id=uuid4())
     store.append(stream, NewEvent("Added", id=taken.id))
-    store.decide(lambda tx: tx.set_deadline(stream, datetime.now(timezone.utc) - HOUR, taken))
+    store.decide(lambda tx: tx.set_deadline(stream, datetime.now(UTC) - HOUR, taken))
     assert store.append(stream, EVENT) == 2
     first, due, _ = store.read(stream)
     assert due.id != first.id
@@ -242,8 +242,8 @@ def test_invalid_deadlines(store, stream):
         ("$" + stream, HOUR, DUE),
         ("x" * 246, HOUR, DUE),
         (stream, timedelta(days=3654), DUE),
-        (stream, datetime.now(timezone.utc) + timedelta(days=3654), DUE),
-        (stream, datetime(1972, 1, 1, tzinfo=timezone.utc), DUE),
+        (stream, datetime.now(UTC) + timedelta(days=3654), DUE),
+        (stream, datetime(1972, 1, 1, tzinfo=UTC), DUE),
         (stream, HOUR, NewEvent("Due", bytes(2**20), metadata=1)),
     ]:
         assert code_of(store.decide, lambda tx, each=arguments: tx.set_deadline(*each)) == "INVALIDARG"

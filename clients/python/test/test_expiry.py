@@ -5,7 +5,7 @@ import json
 import sqlite3
 import threading
 from contextlib import closing
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 from bookings import BOOKED, CREATE, TABLES, clear
@@ -107,9 +107,9 @@ def test_follower_can_accept_gaps(server, store):
 
 def test_follower_needs_no_events_before_its_start_time(server, store):
     server.defaults["ESCAN"] = scan(tombstone("PrefixExpired", {"prefix": "order-", "latest_time": 1000}))
-    follow(store, [], start=datetime.fromtimestamp(1.25, timezone.utc))
+    follow(store, [], start=datetime.fromtimestamp(1.25, UTC))
     with pytest.raises(ExpiredError):
-        follow(store, [], start=datetime.fromtimestamp(1, timezone.utc))
+        follow(store, [], start=datetime.fromtimestamp(1, UTC))
 
 
 def test_restored_store_says_how_to_rebuild(server, store):

@@ -3,7 +3,7 @@
 import asyncio
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from sierradb import AsyncStore, NewEvent, SierraError, Store
@@ -47,7 +47,7 @@ def test_async_decisions_conflict_and_survive_their_event_loop():
 
 @pytest.mark.parametrize("frozen", [False, True])
 def test_clock_is_the_real_time_plus_all_advances_unless_frozen(monkeypatch, frozen):
-    real = [datetime(2030, 1, 1, tzinfo=timezone.utc)]
+    real = [datetime(2030, 1, 1, tzinfo=UTC)]
     monkeypatch.setattr("sierradb.testing._real_time", lambda: real[-1])
     store = MemoryStore(frozen=frozen)
     store.decide(lambda tx: tx.set_deadline("a", 2 * DAY, NewEvent("Due")))

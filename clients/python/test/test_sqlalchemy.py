@@ -33,9 +33,7 @@ from sqlalchemy.orm import Session, scoped_session, sessionmaker
 from test_failover import impatient, with_setting  # noqa: F401
 
 ROOT = Path(__file__).parents[3]
-SQLITE_CONTROLS = {"default": {}, "listener": {"isolation_level": None}}
-if sys.version_info >= (3, 12):
-    SQLITE_CONTROLS["manual"] = {"autocommit": False}
+SQLITE_CONTROLS = {"default": {}, "listener": {"isolation_level": None}, "manual": {"autocommit": False}}
 
 
 def drivers(*names):

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from collections import defaultdict, namedtuple
 from dataclasses import dataclass, field
-from datetime import date, datetime, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, timedelta, tzinfo
 from decimal import Decimal
 from enum import Enum
 from typing import Any, Literal, NamedTuple, NewType, TypedDict
@@ -15,7 +15,7 @@ import pytest
 from pydantic import BaseModel, Field, PrivateAttr, SecretStr
 from sierradb._state_json import StateFormat, UnsupportedState
 
-NOON = datetime(2030, 1, 1, 12, tzinfo=timezone.utc)
+NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
 Name = NewType("Name", str)
 Pair = namedtuple("Pair", "left right")
 
@@ -36,7 +36,7 @@ class Totals(TypedDict):
 @dataclass(frozen=True, slots=True)
 class Owner:
     name: Name
-    parent: "Owner | None" = None
+    parent: Owner | None = None
 
 
 @dataclass

@@ -1,7 +1,7 @@
 import copy
 import dataclasses
 import pickle
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 from uuid import UUID
 
@@ -11,7 +11,7 @@ from sierradb._events import decode
 from sierradb._json import parse, serialize
 
 ID = UUID(int=7)
-TIME = datetime(1970, 1, 1, 0, 0, 1, 500_000, timezone.utc)
+TIME = datetime(1970, 1, 1, 0, 0, 1, 500_000, UTC)
 
 
 def decoded():

@@ -4,7 +4,7 @@ import asyncio
 import hashlib
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from uuid import uuid4
 
@@ -209,7 +209,7 @@ def test_outcome_has_the_position_of_the_last_event(store, stream):
 
 
 def test_absolute_deadline_and_cancellation(store, command, stream):
-    due = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(days=1)
+    due = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
     millis = f"{due.timestamp():.0f}000"
     store.decide(lambda tx: tx.set_deadline(stream, due, EVENT))
     assert millis in str(command("ELATERS", "PREFIX", stream))

@@ -69,7 +69,7 @@ def add_deposit(totals: dict[str, Decimal], event: Event) -> dict[str, Decimal]:
 store.append("wallet:{ada}", NewEvent("Deposited", Deposited(amount=Decimal(5), currency="CHF")))
 
 
-def add_booking(db: sqlite3.Connection, event: "Event") -> None:
+def add_booking(db: sqlite3.Connection, event: Event) -> None:
     db.execute("INSERT INTO bookings VALUES (?, ?)", (event.stream, event.data))
 
 

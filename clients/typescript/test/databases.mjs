@@ -3,13 +3,13 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 
-const { DatabaseSync } = await import("node:sqlite").catch(() => ({}));
 const connectionString = process.env.POSTGRES_URL;
 
 export const sqlite = {
   name: "SQLite",
-  skip: !(DatabaseSync && "isTransaction" in new DatabaseSync(":memory:")) && "needs Node.js 22.16",
+  skip: false,
   run: (db, sql) => db.exec(sql),
   select: (db, sql) => db.prepare(sql).all(),
 

@@ -1,6 +1,6 @@
 module example.invalid/owner/sierradb.git/clients/go/test/sql
 
-go 1.26.0
+go 1.27.0
 
 require (
 	example.invalid/owner/sierradb.git/clients/go v0.0.0

@@ -22,7 +22,7 @@ export function checkpointOf(name: string, db: Database, signal: AbortSignal): C
   }
   throw new TypeError(
     "expected a Pool of pg (a Client cannot reconnect), or a database of better-sqlite3 or of " +
-      "node:sqlite from Node.js 22.16 or later",
+      "node:sqlite",
   );
 }
 

@@ -75,7 +75,7 @@ class JdkInstallerTest {
         for (String tool : TOOLS.split(" ", -1)) {
             link(tool);
         }
-        script(path.resolve("mvn"), "echo \"Apache Maven 3.9.11 on $JAVA_HOME\"");
+        script(path.resolve("mvn"), "echo \"Apache Maven 3.10.3 on $JAVA_HOME\"");
         platform("Linux", "x86_64");
         publish("jdk-99+1");
 
@@ -118,7 +118,7 @@ class JdkInstallerTest {
         environment.put("JAVA_HOME", jre.toString());
 
         assertThat(start(checkout.resolve("mvnw").toString()).await().out())
-                .isEqualTo("Apache Maven 3.9.11 on " + cache.resolve("jdk-99") + "\n");
+                .isEqualTo("Apache Maven 3.10.3 on " + cache.resolve("jdk-99") + "\n");
     }
 
     @Test

@@ -199,9 +199,7 @@ final class RevokedUsersRestoreTest {
     }
 
     private String run(String line) {
-        CommandLineResult result =
-                CommandLineResult.of(
-                        home,  line.strip().split(" +", -1));
+        CommandLineResult result = CommandLineResult.of(home, line.strip().split(" +", -1));
         assertThat(result.exitCode()).as("%s: %s", line, result.err()).isZero();
         return result.out();
     }
