@@ -24,7 +24,7 @@ import transactions
 import transfers
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
-from turns import S, Workload, compare, settle
+from turns import Contender, Workload, compare, settle
 
 EVENTS_PER_STREAM = 20
 MIN_OPERATIONS = 1_600
@@ -32,7 +32,7 @@ CALIBRATION_RUNS = 2
 ENROLLING_CLIENTS = 16
 
 
-def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> Workload[S]:
+def counted[S: Contender](row: str, operations: Callable[[S, int], float], seconds: float) -> Workload[S]:
     """Adapts a load generator that takes a number of operations, so that it runs for about the given time."""
     counts: dict[S, int] = {}
 

@@ -2,13 +2,13 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from typing import Concatenate, overload
+from typing import Concatenate, Self, overload
 
 from redis.asyncio import Redis
 
 from . import _reads, _writes
 from ._async_worker import AsyncWorker
-from ._base_store import BaseStore, S
+from ._base_store import BaseStore
 from ._blocking import refuse_generator
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
@@ -45,7 +45,7 @@ class AsyncStore(BaseStore):
             )
         super().__init__([Endpoint.of_client(redis)], timeout, tracing)
 
-    async def __aenter__(self: S) -> S:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *exception: object) -> None:

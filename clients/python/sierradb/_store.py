@@ -3,13 +3,13 @@
 import inspect
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from typing import Concatenate, overload
+from typing import Concatenate, Self, overload
 
 from redis import Redis
 from redis.asyncio import Redis as AsyncRedis
 
 from . import _reads, _writes
-from ._base_store import BaseStore, S
+from ._base_store import BaseStore
 from ._blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
@@ -44,7 +44,7 @@ class Store(BaseStore):
             raise TypeError("Store needs a client of redis-py: pass a URL to Store.connect")
         super().__init__([Endpoint.of_client(redis)], timeout, tracing)
 
-    def __enter__(self: S) -> S:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *exception: object) -> None:
