@@ -67,7 +67,7 @@
     <assertj.version>3.27.7</assertj.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <error-prone.version>2.54.0</error-prone.version>
+    <error-prone.version>2.49.0</error-prone.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <h2.version>2.6.260</h2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

@@ -12,16 +12,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.backup.restore.RestoreFixture.Layout;
 import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -73,15 +76,21 @@ final class RestoreInterruptionTest {
 
     private void assertComplete(String failure) throws IOException {
         List<String> expected =
-                linkedFiles(disk).isEmpty()
-                        ? List.of("buckets", "buckets-created", "history-id", StoreMetadata.PATH)
-                        : List.of(
+                new ArrayList<>(
+                        List.of(
                                 "buckets",
                                 "buckets-created",
-                                "first-start",
                                 "history-id",
-                                StoreMetadata.PATH);
-        assertThat(disk.list("")).as(failure).isEqualTo(expected);
+                                StoreMetadata.PATH,
+                                RestoreStateFile.PATH));
+        if (!linkedFiles(disk).isEmpty()) {
+            expected.add("first-start");
+        }
+        // The checksums are recorded only if a segment is unchanged.
+        assertThat(disk.list(""))
+                .as(failure)
+                .filteredOn(name -> !name.equals(RestoredSegmentChecksums.PATH))
+                .containsExactlyInAnyOrderElementsOf(expected);
         assertThat(coldFiles(cold)).as(failure).isEqualTo(linkedFiles(disk));
         assertThat(stateOf(disk)).as(failure).isEqualTo(backup.expected);
     }

@@ -2,25 +2,21 @@ package io.sierra.server.info;
 
 import io.sierra.storage.meta.RestoreState;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The states after a restore or a takeover that need an operator, as {@code INFO} reports them. */
 public enum RestoreStatus {
     AWAITS_REPLICAS(
             "restore_awaits_replicas",
-            RestoreState::awaitsReplicas,
             "the store was restored, and each partition rejects appends until a majority of its"
                     + " replicas have its events. Start the other nodes. To accept appends with a"
                     + " single copy instead, run ERESTORE ONECOPY"),
     HOLDS_DEADLINES(
             "restore_holds_deadlines",
-            RestoreState::holdsDeadlines,
             "the deadlines from before the restore are held. Repeat the lost appends that cancel"
                     + " deadlines, and then run ERESTORE DEADLINES"),
     SEALED(
             "sealed",
-            RestoreState::isSealed,
             "the store is sealed and rejects appends, because a restored store has taken over its"
                     + " backup. If that was a mistake, run ERESTORE UNSEAL, and then `sierradb"
                     + " backup --take-over` with this store's address");
@@ -29,19 +25,25 @@ public enum RestoreStatus {
     public static final int FIRST_PROTOCOL = 14;
 
     private final String field;
-    private final Predicate<RestoreState> condition;
     private final String advice;
 
-    RestoreStatus(String field, Predicate<RestoreState> condition, String advice) {
+    RestoreStatus(String field, String advice) {
         this.field = field;
-        this.condition = condition;
         this.advice = advice;
     }
 
     static void write(InfoWriter out, RestoreState state) {
         for (RestoreStatus status : values()) {
-            out.field(status.field, status.condition.test(state) ? 1 : 0);
+            out.field(status.field, status.appliesTo(state) ? 1 : 0);
         }
+    }
+
+    private boolean appliesTo(RestoreState state) {
+        return switch (this) {
+            case AWAITS_REPLICAS -> state.awaitsReplicas();
+            case HOLDS_DEADLINES -> state.holdsDeadlines();
+            case SEALED -> state.isSealed();
+        };
     }
 
     /** Returns the states that a reply to {@code INFO persistence} reports. */

@@ -6,6 +6,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.SequenceJumps;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
@@ -44,6 +45,9 @@ final class ConsumerLagCalculatorTest {
                 (self, method, arguments) -> {
                     if (method.getName().equals("withoutRetries")) {
                         return self;
+                    }
+                    if (method.getName().equals("jumps")) {
+                        return SequenceJumps.NONE;
                     }
                     scans++;
                     var _ =

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -136,9 +137,15 @@ final class RestoreConsumerModel {
         return reply;
     }
 
+    /** Repeats a command after TRYAGAIN, as a client must while a partition changes its leader. */
     static RespReply attempt(RespClient client, Object... words) throws IOException {
-        return RespReply.parse(
-                client.call(List.of(words).stream().map(String::valueOf).toArray(String[]::new)));
+        String[] command = List.of(words).stream().map(String::valueOf).toArray(String[]::new);
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        String reply;
+        do {
+            reply = client.call(command);
+        } while (reply.startsWith("-TRYAGAIN") && System.nanoTime() - deadline < 0);
+        return RespReply.parse(reply);
     }
 
     private final class Consumer {

@@ -59,7 +59,7 @@ public final class RestoredSegmentChecksums {
         try {
             text = new String(ChecksummedFile.read(device, PATH), UTF_8);
         } catch (IOException _) {
-            return Map.of(); // the receiver downloads all segments
+            text = ""; // the receiver downloads all segments
         }
         Map<String, String> checksums = new HashMap<>();
         for (String line : text.lines().toList()) {
