@@ -467,7 +467,7 @@
         <plugin>
           <groupId>org.jreleaser</groupId>
           <artifactId>jreleaser-maven-plugin</artifactId>
-          <version>1.26.0</version>
+          <version>1.23.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>

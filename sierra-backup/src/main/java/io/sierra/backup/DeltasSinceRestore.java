@@ -48,9 +48,7 @@ public record DeltasSinceRestore(long events, boolean mayErase) {
 
         @Override
         public void recordTombstone(int partitionId, EventBackup.Event event) {
-            mayErase |=
-                    Tombstone.isTombstone(partitionId, event.partitionKey(), event.event())
-                            && !Tombstone.isOrderToExpire(event.event());
+            mayErase |= Tombstone.isErasure(partitionId, event.partitionKey(), event.event());
         }
     }
 }

@@ -73,6 +73,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -102,6 +103,9 @@ public final class LocalNode implements Node {
 
     /** Reads partitions from other nodes; null on a standalone node. */
     private final @Nullable RemoteReadManager remote;
+
+    /** Runs {@link #endReplicaWait} at most once, and is awaited before the store closes. */
+    private final AtomicReference<@Nullable Thread> replicaWaitEnder = new AtomicReference<>();
 
     private final SegmentAges ages;
     private final NodeMaintenance maintenance;
@@ -137,9 +141,6 @@ public final class LocalNode implements Node {
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
         SharedComponents shared = sharedComponents();
-        if (shared == null) {
-            store.restoreState().update(RestoreState::acceptingAnyCopies);
-        }
         this.reader = shared == null ? store.reader() : shared.remote().reader();
         this.known = shared == null ? null : shared.remote().known();
         this.ages = new SegmentAges(store, device, clock);
@@ -481,7 +482,10 @@ public final class LocalNode implements Node {
 
     @Override
     public RestoreState restoreState() {
-        return store.restoreState().state();
+        RestoreState state = store.restoreState().state();
+        return options.cluster() == null && state.awaitsReplicas()
+                ? state.endingReplicaWait()
+                : state;
     }
 
     @Override
@@ -572,6 +576,12 @@ public final class LocalNode implements Node {
         if (options.cluster() != null) {
             return writePath.offer(request); // another node may accept the append
         }
+        if (store.restoreState().state().awaitsReplicas() && replicaWaitEnder.get() == null) {
+            Thread ender = Thread.ofVirtual().unstarted(this::endReplicaWait);
+            if (replicaWaitEnder.compareAndSet(null, ender)) {
+                ender.start();
+            }
+        }
         int partitionId = partitioning().partitionOf(request.partitionKey());
         int bucketId = partitioning().bucketOf(partitionId);
         return switch (buckets.get(bucketId).state()) {
@@ -579,6 +589,18 @@ public final class LocalNode implements Node {
             case Bucket.Loading loading -> loading.failureOf(partitionId);
             case Bucket.Failed failed -> failed.failureOf(partitionId);
         };
+    }
+
+    /**
+     * A restored store that has served appends as a single server grows into a cluster like any
+     * other store. A start that only inspects the store keeps the wait for replicas.
+     */
+    private void endReplicaWait() {
+        try {
+            store.restoreState().update(RestoreState::endingReplicaWait);
+        } catch (IOException e) {
+            LOG.debug("cannot save the state of the restore", e); // the next start tries again
+        }
     }
 
     @Override
@@ -814,6 +836,10 @@ public final class LocalNode implements Node {
         }
         writePath.close();
         try {
+            Thread ender = replicaWaitEnder.get();
+            if (ender != null) {
+                ender.join();
+            }
             maintenance.stop();
             subscriptions.close();
             Handshake.Layout layout = nextLayout;

@@ -64,7 +64,10 @@ record RestoredBase(RestoreOrigin.Chain origin, BackupManifest manifest, BackupP
         return Set.copyOf(byBucket.values());
     }
 
-    /** Throws if a new base has rewritten a corrupt file, whose new checksum would hide that. */
+    /**
+     * Verifies the files that the next base has rewritten, because their new checksums would hide
+     * corruption.
+     */
     void verifyRewrittenFiles(BackupTarget target, BackupManifest next) throws IOException {
         Set<SegmentCopy> shared = Set.copyOf(next.segments());
         Set<SegmentCopy> verified = lastSegments();

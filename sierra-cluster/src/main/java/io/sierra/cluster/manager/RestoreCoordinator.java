@@ -64,7 +64,7 @@ final class RestoreCoordinator {
 
     private void endWait() {
         try {
-            file.update(RestoreState::acceptingAnyCopies);
+            file.update(RestoreState::endingReplicaWait);
             LOG.info("every restored partition has enough replicas, and accepts appends");
         } catch (IOException e) {
             LOG.debug("cannot save the state of the restore", e); // appends do not depend on it

@@ -508,23 +508,20 @@ public final class Membership {
                 nodes.size());
         add(current, target, nodes.size());
         add(lowOnSpace, target, nodes.size()); // better a nearly full disk than a missing replica
-        add(absent, target, nodes.size());
-        if (target.size() == nodes.size()) {
-            return target;
-        }
         int majority = majorityOf(nodes.size());
-        return isRestored && voters.size() < majority ? filledUp(target, majority) : List.of();
+        boolean needsStandIns = isRestored && voters.size() < majority;
+        if (needsStandIns) {
+            add(liveMembers(), target, majority); // appends wait for them (rule M9)
+        }
+        add(absent, target, nodes.size());
+        return target.size() >= (needsStandIns ? majority : nodes.size()) ? target : List.of();
     }
 
-    /** Lets any live members stand in for assigned nodes that have never started. */
-    private List<Member> filledUp(List<Member> target, int count) {
-        List<Member> live =
-                peers.keySet().stream()
-                        .filter(node -> isUp(node) && isMember(node))
-                        .map(node -> Objects.requireNonNull(memberOf(node, List.of())))
-                        .toList();
-        add(live, target, count);
-        return target.size() >= count ? target : List.of();
+    private List<Member> liveMembers() {
+        return peers.keySet().stream()
+                .filter(node -> isUp(node) && isMember(node))
+                .map(node -> Objects.requireNonNull(memberOf(node, List.of())))
+                .toList();
     }
 
     /**

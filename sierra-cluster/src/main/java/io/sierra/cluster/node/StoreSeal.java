@@ -17,9 +17,7 @@ public final class StoreSeal {
         }
         int partitionId = store.partitioning().partitionOf(request.partitionKey());
         for (NewEvent event : request.events()) {
-            boolean isErasure =
-                    Tombstone.isTombstone(partitionId, request.partitionKey(), event)
-                            && !Tombstone.isOrderToExpire(event);
+            boolean isErasure = Tombstone.isErasure(partitionId, request.partitionKey(), event);
             if (!isErasure && !event.streamId().equals(SystemStreams.USERS)) {
                 return true;
             }

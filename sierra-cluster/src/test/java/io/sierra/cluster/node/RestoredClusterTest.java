@@ -99,11 +99,32 @@ final class RestoredClusterTest {
     }
 
     @Test
+    void liveNodes_standInForAssignedNodesThatHaveCrashed() throws IOException {
+        SimulatedMachine restored = restore(5);
+        List<SimulatedMachine> crashed = machines.subList(3, 5);
+        crashed.get(0).start();
+        site.pass(3 * SECOND);
+        crashed.get(0).kill();
+        site.pass(10 * SECOND);
+        crashed.get(1).start();
+        site.pass(3 * SECOND);
+        crashed.get(1).kill();
+        site.pass(10 * SECOND);
+        machines.get(1).start();
+        machines.get(2).start();
+
+        for (int id = 0; id < site.partitioning().partitionCount(); id++) {
+            int partitionId = id;
+            site.passUntil(() -> isAcknowledgedWithTwoCopies(restored, partitionId));
+        }
+    }
+
+    @Test
     void oneCopy_letsTheNodeAppendAlone_andTheNextNodeStillGetsReplicas() throws IOException {
         SimulatedMachine restored = restore(3);
         site.pass(5 * SECOND);
 
-        restored.node().restoreState().update(RestoreState::acceptingAnyCopies);
+        restored.node().restoreState().update(RestoreState::endingReplicaWait);
 
         assertThat(append(restored, 0)).isInstanceOf(AppendResult.Appended.class);
         machines.get(1).start();

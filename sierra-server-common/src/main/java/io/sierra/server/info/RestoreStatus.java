@@ -9,8 +9,9 @@ public enum RestoreStatus {
     AWAITS_REPLICAS(
             "restore_awaits_replicas",
             "the store was restored, and each partition rejects appends until a majority of its"
-                    + " replicas have its events. Start the other nodes. To accept appends with a"
-                    + " single copy instead, run ERESTORE ONECOPY"),
+                + " replicas have its events. Start the other nodes, and repair any partition that"
+                + " is offline, because no partition is copied before that. To accept appends with"
+                + " a single copy instead, run ERESTORE ONECOPY"),
     HOLDS_DEADLINES(
             "restore_holds_deadlines",
             "the deadlines from before the restore are held. Repeat the lost appends that cancel"

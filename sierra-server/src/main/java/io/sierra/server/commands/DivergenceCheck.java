@@ -6,8 +6,6 @@ import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.segment.SequenceJump;
@@ -41,12 +39,19 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
             return true;
         }
         if (jumps.isEmpty()) { // a node that lags may not know the jump yet
-            return guard != StalenessGuard.NONE
-                    && (stream == null ? position.next() > watermark : watermark == 0);
+            return guard != StalenessGuard.NONE && mayPrecedeJump(position, watermark);
         }
         return stream == null
                 ? jumps.divergenceAt(position.next(), watermark) != null
                 : position.next() > cachedEndOf(stream, watermark);
+    }
+
+    private boolean mayPrecedeJump(ConsumerPosition position, long watermark) {
+        StreamStart stream = position.stream();
+        if (stream == null) {
+            return position.next() > watermark;
+        }
+        return watermark == 0 || (isRestored() && position.next() > cachedEndOf(stream, watermark));
     }
 
     /** Returns 0 if the stream is not cached. */
@@ -71,7 +76,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
         for (ConsumerPosition position : positions) {
             Failure failure = node.failureOf(position.partitionId());
             if (failure != null) {
-                return isRestoredDirectory() ? ErrorReplies.of(failure) : null;
+                return isRestored() ? ErrorReplies.of(failure) : null;
             }
             if (position.next() > endOf(position)) {
                 unconfirmed.add(position.partitionId());
@@ -91,9 +96,9 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
         return null;
     }
 
-    private boolean isRestoredDirectory() throws IOException {
-        Device directory = node.directory();
-        return directory != null && HistoryIdFile.HISTORY.of(directory).isPresent();
+    /** Returns true on every node of a restored cluster, not only on the restored node. */
+    private boolean isRestored() {
+        return node.restoreState().origin() != null;
     }
 
     private @Nullable Failure confirmEnds(int[] partitionIds) {
@@ -103,7 +108,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
 
     private boolean mayBeRestored(int partitionId) {
         long watermark = node.reader().watermark(partitionId);
-        return watermark == 0 || watermark >= SequenceJump.MIN_LENGTH;
+        return isRestored() || watermark == 0 || watermark >= SequenceJump.MIN_LENGTH;
     }
 
     private long endOf(ConsumerPosition position) throws IOException {

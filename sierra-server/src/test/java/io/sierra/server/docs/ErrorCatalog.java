@@ -39,7 +39,7 @@ final class ErrorCatalog {
                                     + " error."),
                     new Code(
                             "CLUSTERDOWN",
-                            "The partition is offline.",
+                            "The partition is offline, or the store is sealed.",
                             BY_ENUM,
                             "A single-node server returns this code too. Retries fail until an"
                                     + " operator has fixed the cause."),

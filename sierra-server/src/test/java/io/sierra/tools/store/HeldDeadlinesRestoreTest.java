@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which restores hold the restored deadlines. */
+/** Tests which restores hold the restored deadlines, and when they wait for replicas. */
 @IntegrationTest
 final class HeldDeadlinesRestoreTest {
     @TempDir private Path home;
@@ -45,6 +49,29 @@ final class HeldDeadlinesRestoreTest {
         assertThat(output.contains("ERESTORE DEADLINES")).isEqualTo(holds);
         assertThat(holdsDeadlinesAtStart()).isEqualTo(holds);
         assertThat(holdsDeadlinesAtStart()).as("after the release").isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void singleServer_endsTheWaitForReplicas_onlyIfItAppends(boolean appends) throws IOException {
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"))) {
+            run("backup single --address 127.0.0.1:" + server.address().getPort());
+        }
+        run("restore single --dir new");
+
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("new"));
+                RespClient client = new RespClient(server.address())) {
+            assertThat(server.node().restoreState().awaitsReplicas()).isFalse();
+            assertThat(client.call("ESCAN", "order-1", "-", "+")).doesNotStartWith("-");
+            if (appends) {
+                assertThat(client.call("EAPPEND", "order-1", "Placed")).doesNotStartWith("-");
+            }
+        }
+
+        try (Device directory = FileDevice.open(home.resolve("new"))) {
+            assertThat(new RestoreStateFile(directory).state().awaitsReplicas())
+                    .isEqualTo(!appends);
+        }
     }
 
     /** Starts the restored store, and releases its deadlines. */

@@ -210,7 +210,10 @@ public record Seed(Device device) {
         BucketDirectorySwap.deleteTree(device, PATH);
     }
 
-    /** The record goes first, because a record without its segment stands for a move. */
+    /**
+     * Deletes the record first, because {@link #reclaim} treats a record without its segment as an
+     * interrupted move.
+     */
     private void delete(SegmentId segment) throws IOException {
         deleteRecord(segment);
         Optional<String> link = device.linkTarget(inSeed(segment.dataFile()));

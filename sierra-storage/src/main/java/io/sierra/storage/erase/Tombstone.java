@@ -72,6 +72,11 @@ public record Tombstone(
                 && key.equals(keyOf(partitionId));
     }
 
+    /** Returns true if the event is the tombstone of an erasure. */
+    public static boolean isErasure(int partitionId, PartitionKey key, NewEvent event) {
+        return isTombstone(partitionId, key, event) && !isOrderToExpire(event);
+    }
+
     /** Returns true if the tombstone makes events expire, false if it erases them. */
     public static boolean isOrderToExpire(NewEvent tombstone) {
         return Arrays.equals(tombstone.name(), TRIM_NAME)

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * and {@linkplain #merge merging} their states.
  *
  * @param origin null unless the store was restored
- * @param acceptsAnyCopies true once appends no longer wait for the replicas of a restored cluster
+ * @param hasEndedReplicaWait true once appends no longer wait for the replicas of a restored
+ *     cluster
  * @param firesOldDeadlines true once the deadlines from before the restore may fire
  * @param replacedAtMillis the time of the last takeover that has replaced this store, or 0
  * @param unsealedUpToMillis the time of the last takeover that an operator has overruled, or 0
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 @JsonAutoDetect(isGetterVisibility = NONE)
 public record RestoreState(
         @JsonProperty("origin") @Nullable RestoreOrigin origin,
-        @JsonProperty("accepts_any_copies") boolean acceptsAnyCopies,
+        @JsonProperty("replica_wait_ended") boolean hasEndedReplicaWait,
         @JsonProperty("fires_old_deadlines") boolean firesOldDeadlines,
         @JsonProperty("replaced_at_millis") long replacedAtMillis,
         @JsonProperty("unsealed_up_to_millis") long unsealedUpToMillis) {
@@ -34,7 +35,7 @@ public record RestoreState(
     public static final RestoreState INITIAL =
             new RestoreState(
                     /* origin= */ null,
-                    /* acceptsAnyCopies= */ false,
+                    /* hasEndedReplicaWait= */ false,
                     /* firesOldDeadlines= */ false,
                     /* replacedAtMillis= */ 0,
                     /* unsealedUpToMillis= */ 0);
@@ -43,7 +44,7 @@ public record RestoreState(
     public static RestoreState of(RestoreOrigin origin, boolean holdsDeadlines) {
         return new RestoreState(
                 origin,
-                /* acceptsAnyCopies= */ false,
+                /* hasEndedReplicaWait= */ false,
                 !holdsDeadlines,
                 /* replacedAtMillis= */ 0,
                 /* unsealedUpToMillis= */ 0);
@@ -51,7 +52,7 @@ public record RestoreState(
 
     /** Returns true if a partition needs a majority of its replicas before it accepts appends. */
     public boolean awaitsReplicas() {
-        return origin != null && !acceptsAnyCopies;
+        return origin != null && !hasEndedReplicaWait;
     }
 
     public boolean holdsDeadlines() {
@@ -68,21 +69,21 @@ public record RestoreState(
         return replacedAtMillis > unsealedUpToMillis;
     }
 
-    public RestoreState acceptingAnyCopies() {
+    public RestoreState endingReplicaWait() {
         return new RestoreState(
                 origin, origin != null, firesOldDeadlines, replacedAtMillis, unsealedUpToMillis);
     }
 
     public RestoreState firingOldDeadlines() {
         return new RestoreState(
-                origin, acceptsAnyCopies, origin != null, replacedAtMillis, unsealedUpToMillis);
+                origin, hasEndedReplicaWait, origin != null, replacedAtMillis, unsealedUpToMillis);
     }
 
     /** Seals the store, unless an operator has overruled this takeover or a later one. */
     public RestoreState replacedAt(long takeoverMillis) {
         return new RestoreState(
                 origin,
-                acceptsAnyCopies,
+                hasEndedReplicaWait,
                 firesOldDeadlines,
                 Math.max(replacedAtMillis, takeoverMillis),
                 unsealedUpToMillis);
@@ -90,14 +91,14 @@ public record RestoreState(
 
     public RestoreState unsealed() {
         return new RestoreState(
-                origin, acceptsAnyCopies, firesOldDeadlines, replacedAtMillis, replacedAtMillis);
+                origin, hasEndedReplicaWait, firesOldDeadlines, replacedAtMillis, replacedAtMillis);
     }
 
     /** Combines the states of two nodes of one cluster, which stems from at most one restore. */
     public RestoreState merge(RestoreState other) {
         return new RestoreState(
                 origin == null ? other.origin : origin,
-                acceptsAnyCopies || other.acceptsAnyCopies,
+                hasEndedReplicaWait || other.hasEndedReplicaWait,
                 firesOldDeadlines || other.firesOldDeadlines,
                 Math.max(replacedAtMillis, other.replacedAtMillis),
                 Math.max(unsealedUpToMillis, other.unsealedUpToMillis));

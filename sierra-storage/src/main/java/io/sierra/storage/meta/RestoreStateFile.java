@@ -39,7 +39,10 @@ public final class RestoreStateFile {
         return state;
     }
 
-    /** Applies a change, which is durable before it takes effect. Returns false if it is void. */
+    /**
+     * Applies a change, which is durable before it takes effect. Returns false if the state is
+     * unchanged.
+     */
     public synchronized boolean update(UnaryOperator<RestoreState> change) throws IOException {
         RestoreState next = change.apply(state);
         if (next.equals(state)) {

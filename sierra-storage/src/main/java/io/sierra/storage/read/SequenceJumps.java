@@ -25,7 +25,10 @@ public record SequenceJumps(List<SequenceJump> all) {
         @Nullable LostEventRange at(long sequence) throws IOException;
     }
 
-    /** Finds the jumps below a watermark. One probe per shortest length meets every jump. */
+    /**
+     * Finds the jumps below a watermark. Probes at the interval of the shortest jump hit every
+     * jump.
+     */
     static SequenceJumps find(long watermark, Probe probe) throws IOException {
         List<SequenceJump> found = new ArrayList<>();
         long sequence = SequenceJump.MIN_LENGTH - 1;

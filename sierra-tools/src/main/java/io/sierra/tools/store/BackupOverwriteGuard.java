@@ -167,7 +167,8 @@ final class BackupOverwriteGuard {
                                         + " backups: start the server on the restored directory"
                                         + " (check its setting 'dir'), or use a new target");
             }
-            confirmation.require(target, source, verdict == BackupTargetLineageCheck.Verdict.SAFE);
+            confirmation.confirmAndRecord(
+                    target, source, verdict == BackupTargetLineageCheck.Verdict.SAFE);
         }
     }
 

@@ -30,11 +30,12 @@ final class TakeoverConfirmation {
     }
 
     /**
-     * Throws unless the operator confirms, or the takeover displaces no store.
+     * Asks the operator to confirm, and records in the target that the old store is replaced. Does
+     * nothing if no other store owns the target.
      *
      * @param isRelated true if the store descends from the backups, and so replaces their store
      */
-    void require(BackupTarget target, RemoteBackupSource source, boolean isRelated)
+    void confirmAndRecord(BackupTarget target, RemoteBackupSource source, boolean isRelated)
             throws IOException {
         ReplacedStores replaced = new ReplacedStores(target);
         Optional<UUID> owner = replaced.owner().filter(id -> !id.equals(source.history()));

@@ -28,7 +28,7 @@ final class RestoreStateCommand extends EventLoopCommand {
         if (request.count() == 1) {
             write(client.node().restoreState(), client.reply());
         } else if (hasOneWord && request.is(1, "ONECOPY")) {
-            change(client, RestoreState::acceptingAnyCopies, "accepts appends with a single copy");
+            change(client, RestoreState::endingReplicaWait, "accepts appends with a single copy");
         } else if (hasOneWord && request.is(1, "DEADLINES")) {
             change(client, RestoreState::firingOldDeadlines, "fires its restored deadlines");
         } else if (hasOneWord && request.is(1, "UNSEAL")) {
