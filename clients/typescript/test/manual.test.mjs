@@ -6,19 +6,17 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import ts from "typescript";
-import { sqlite } from "./databases.mjs";
 
 const url = process.env.STORE_URL?.split(",")[0];
-const options = { skip: url ? sqlite.skip : "STORE_URL is not set", timeout: 120_000 };
+const options = { skip: !url && "STORE_URL is not set", timeout: 120_000 };
 
 test("the program of the manual decides, projects and works", options, async (t) => {
   const id = randomUUID(); // other tests share the server
   const withUniqueNames = (text) => text.replace(/order-|OrderPaid|emails/g, (name) => id + name);
   const source = readFileSync("orders.mts", "utf8").replace("redis://127.0.0.1:9090", url);
-  const program = ts.transpile(withUniqueNames(source), { module: "esnext", target: "esnext" });
+  const program = withUniqueNames(source);
 
-  const child = spawn(process.execPath, ["--input-type=module", "--eval", program], {
+  const child = spawn(process.execPath, ["--input-type=module-typescript", "--eval", program], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   t.after(() => child.kill());
