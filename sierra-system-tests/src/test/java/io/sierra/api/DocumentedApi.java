@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import javassist.CtMember;
+import javassist.Modifier;
 
 /**
  * The list of stable types and members.
@@ -65,7 +66,9 @@ record DocumentedApi(Map<String, List<String>> members) {
         if (!includesWholeType(type)) {
             return members.getOrDefault(type, List.of()).contains(name);
         }
-        return !member.hasAnnotation(Deprecated.class)
+        return (Modifier.isPublic(member.getModifiers())
+                        || Modifier.isProtected(member.getModifiers()))
+                && !member.hasAnnotation(Deprecated.class)
                 && !member.hasAnnotation(INTERNAL)
                 && SIERRA_TYPE
                         .matcher(member.getSignature())
