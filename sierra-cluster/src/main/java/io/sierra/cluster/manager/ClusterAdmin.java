@@ -74,6 +74,15 @@ public final class ClusterAdmin implements TopologyAdmin {
     }
 
     @Override
+    public long startedAtMillis() {
+        return nodes.get().members().stream()
+                .filter(member -> member.index() == options.nodeIndex())
+                .findFirst()
+                .orElseThrow()
+                .upSinceMillis();
+    }
+
+    @Override
     public Map<Integer, String> zones() {
         return nodes.get().zones();
     }

@@ -22,6 +22,9 @@ public interface TopologyAdmin {
     /** Returns the id of this node's cluster; null until the node has founded or joined one. */
     @Nullable UUID clusterId();
 
+    /** Returns the start time of this node that the cluster status reports. */
+    long startedAtMillis();
+
     /** Returns the zone of each node in the cluster status, which is empty if the node has none. */
     Map<Integer, String> zones();
 

@@ -73,6 +73,7 @@ final class EveryCommandMemoryTest {
                     "discard",
                     "eack",
                     "echeck",
+                    "eidentify",
                     "erecover",
                     "eresize",
                     "erestore",

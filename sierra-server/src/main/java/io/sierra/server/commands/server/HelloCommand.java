@@ -135,7 +135,7 @@ final class HelloCommand extends EventLoopCommand {
     }
 
     /** Returns the id of the cluster that the node serves; empty if it is fenced or has none. */
-    private static String clusterIdOf(Node node) {
+    static String clusterIdOf(Node node) {
         TopologyAdmin cluster = node.topology();
         return cluster == null || node.fence() != null
                 ? ""
