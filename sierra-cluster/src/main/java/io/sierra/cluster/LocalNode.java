@@ -157,6 +157,9 @@ public final class LocalNode implements Node {
                         this::connectivity,
                         this::readBarrier,
                         options.subscriptionThreads());
+        if (remote != null) {
+            subscriptions.reportWatchersTo(remote.watched());
+        }
         this.maintenance = new NodeMaintenance(options, store, device, this::writePath);
         store.onDamage(new CorruptionHandler());
         this.writePath =

@@ -4,7 +4,9 @@ import io.sierra.cluster.routing.CommitVisibility;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delays callbacks until readers on this node can see a partition's events up to a given sequence.
@@ -28,7 +31,8 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
     private final long timeoutNanos;
     private final LongSupplier nanoClock;
 
-    private final Map<Integer, Queue<Waiter>> waiters = new ConcurrentHashMap<>();
+    /** By bucket id and partition id. A partition without waiters has no queue. */
+    private final List<Map<Integer, Queue<Waiter>>> waiters = new ArrayList<>();
 
     private record Waiter(long endSequence, long deadlineNanos, Runnable then, AtomicBoolean done) {
         void run() {
@@ -57,6 +61,9 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
         this.reader = reader;
         this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
+        for (int id = 0; id < partitioning.bucketCount(); id++) {
+            waiters.add(new ConcurrentHashMap<>());
+        }
     }
 
     @Override
@@ -86,35 +93,44 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
         Waiter waiter =
                 new Waiter(
                         endSequence, nanoClock.getAsLong() + waitNanos, then, new AtomicBoolean());
-        waiters.computeIfAbsent(partitionId, _ -> new ConcurrentLinkedQueue<>()).add(waiter);
+        bucketWaitersOf(partitionId).compute(partitionId, (_, queue) -> withWaiter(queue, waiter));
         // Recheck, as the events may have arrived meanwhile. The waiter is dequeued later.
         if (confirmedEnd(partitionId) >= endSequence) {
             waiter.run();
         }
     }
 
+    private static Queue<Waiter> withWaiter(@Nullable Queue<Waiter> existing, Waiter waiter) {
+        Queue<Waiter> queue = existing == null ? new ConcurrentLinkedQueue<>() : existing;
+        queue.add(waiter);
+        return queue;
+    }
+
+    private Map<Integer, Queue<Waiter>> bucketWaitersOf(int partitionId) {
+        return waiters.get(partitioning.bucketOf(partitionId));
+    }
+
     /** Releases the waiters whose events have become visible in a bucket. */
     public void onBatch(int bucketId) {
-        if (!waiters.isEmpty()) {
-            long now = nanoClock.getAsLong();
-            for (int partitionId : waiters.keySet()) {
-                if (partitioning.bucketOf(partitionId) == bucketId) {
-                    release(partitionId, now);
-                }
-            }
+        waiters.get(bucketId).keySet().forEach(this::onEnd);
+    }
+
+    /** Releases the waiters whose events have become visible in a partition. */
+    public void onEnd(int partitionId) {
+        Queue<Waiter> waiting = bucketWaitersOf(partitionId).get(partitionId);
+        if (waiting != null) {
+            release(partitionId, waiting, nanoClock.getAsLong());
         }
     }
 
     /** Releases the waiters that have timed out. */
     public void onTick(long nowNanos) {
-        waiters.keySet().forEach(partitionId -> release(partitionId, nowNanos));
+        for (Map<Integer, Queue<Waiter>> bucket : waiters) {
+            bucket.forEach((partitionId, waiting) -> release(partitionId, waiting, nowNanos));
+        }
     }
 
-    private void release(int partitionId, long nowNanos) {
-        Queue<Waiter> waiting = waiters.get(partitionId);
-        if (waiting == null || waiting.isEmpty()) {
-            return;
-        }
+    private void release(int partitionId, Queue<Waiter> waiting, long nowNanos) {
         long end = confirmedEnd(partitionId);
         for (Iterator<Waiter> all = waiting.iterator(); all.hasNext(); ) {
             Waiter waiter = all.next();
@@ -128,5 +144,8 @@ public final class CommitVisibilityWaiter implements CommitVisibility {
             }
             waiter.run();
         }
+        // Atomic with the addition of a waiter, which therefore never lands in a removed queue.
+        bucketWaitersOf(partitionId)
+                .computeIfPresent(partitionId, (_, queue) -> queue.isEmpty() ? null : queue);
     }
 }

@@ -2,6 +2,9 @@ package io.sierra.cluster.health;
 
 import io.sierra.cluster.transport.MessageKinds;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The message that each node sends to every other node a few times per second. Big-endian:
@@ -13,6 +16,8 @@ import java.nio.ByteBuffer;
  *      9    1 reach       1 if the sender reaches all leaders, otherwise 0
  *     10    1 health      0 unhealthy, 1 healthy, 2 overloaded
  *     11    8 users       absent before protocol 14
+ *     19    2 length      of the next field; absent before protocol 14
+ *     21    n watched     a bitmap, with partition 0 in the lowest bit of its first byte
  *    -24   24 timestamps
  * </pre>
  *
@@ -21,11 +26,18 @@ import java.nio.ByteBuffer;
  *
  * @param lag committed entries that the sender lacks, or {@link ReplicationLagTracker#UNKNOWN}
  * @param usersVersion the sender's version of the user list; see {@link UserListTracker}
+ * @param watched the partitions for which the sender's consumers wait; null before protocol 14
  */
 public record Heartbeat(
-        long lag, Reach reach, Health health, long usersVersion, Timestamps timestamps) {
+        long lag,
+        Reach reach,
+        Health health,
+        long usersVersion,
+        @Nullable BitSet watched,
+        Timestamps timestamps) {
     private static final int TIMESTAMPS_BYTES = 3 * Long.BYTES;
-    private static final int BYTES = 1 + Long.BYTES + 1 + 1 + Long.BYTES + TIMESTAMPS_BYTES;
+    private static final int BYTES =
+            1 + Long.BYTES + 1 + 1 + Long.BYTES + Short.BYTES + TIMESTAMPS_BYTES;
 
     /** The partition leaders that the sender reaches. */
     public enum Reach {
@@ -49,12 +61,15 @@ public record Heartbeat(
     public record Timestamps(long sentNanos, long echoedNanos, long clockMillis) {}
 
     public byte[] encode() {
-        return ByteBuffer.allocate(BYTES)
+        byte[] bitmap = Objects.requireNonNull(watched).toByteArray();
+        return ByteBuffer.allocate(BYTES + bitmap.length)
                 .put(MessageKinds.HEARTBEAT)
                 .putLong(lag)
                 .put((byte) (reach == Reach.ALL_LEADERS ? 1 : 0))
                 .put((byte) (health == Health.OVERLOADED ? 2 : health == Health.HEALTHY ? 1 : 0))
                 .putLong(usersVersion)
+                .putShort((short) bitmap.length)
+                .put(bitmap)
                 .putLong(timestamps.sentNanos)
                 .putLong(timestamps.echoedNanos)
                 .putLong(timestamps.clockMillis)
@@ -70,7 +85,14 @@ public record Heartbeat(
                 reachOf(in.get()),
                 healthOf(in.get()),
                 message.length < BYTES ? UserListTracker.UNTRACKED : in.getLong(),
+                message.length < BYTES ? null : readBitmap(in),
                 timestamps);
+    }
+
+    private static BitSet readBitmap(ByteBuffer in) {
+        byte[] bitmap = new byte[in.getShort()];
+        in.get(bitmap);
+        return BitSet.valueOf(bitmap);
     }
 
     private static Reach reachOf(byte code) {

@@ -78,8 +78,8 @@ public final class HeartbeatMonitor {
         return heardNanos.get(node) == ENDED;
     }
 
-    /** Reports silent nodes, and sends due heartbeats . */
-    public void onTick(long nowNanos, Iterable<Integer> others) {
+    /** Reports silent nodes, and sends heartbeats if they are due; returns true if they were. */
+    public boolean onTick(long nowNanos, Iterable<Integer> others) {
         boolean isDue = !hasSent || nowNanos - lastSentNanos >= INTERVAL_NANOS;
         if (isDue) {
             hasSent = true;
@@ -97,5 +97,6 @@ public final class HeartbeatMonitor {
                 onSilent.accept(node);
             }
         }
+        return isDue;
     }
 }

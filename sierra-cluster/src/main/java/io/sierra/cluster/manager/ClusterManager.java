@@ -120,7 +120,7 @@ public final class ClusterManager {
     /** Whether the store had no events at startup. */
     private final boolean isEmpty;
 
-    /** Whether {@link #broadcastChanges} is scheduled; bucket threads check after each batch. */
+    /** Whether {@link #broadcastUrgent} is scheduled; bucket threads check after each batch. */
     private final AtomicBoolean isBroadcastDue = new AtomicBoolean();
 
     @Published private volatile MembershipSnapshot nodes;
@@ -442,11 +442,12 @@ public final class ClusterManager {
         });
     }
 
-    /** Schedules a metadata broadcast, so that nodes without a replica learn of new commits. */
-    public void onCommitted() {
-        if (remote.broadcastsPromptly()
+    /** Schedules a metadata broadcast if a node without a replica is waiting for a change. */
+    public void broadcastIfUrgent() {
+        if (!isBroadcastDue.get()
+                && remote.isBroadcastUrgent()
                 && isBroadcastDue.compareAndSet(false, true)
-                && !thread.schedule(this::broadcastChanges, BROADCAST_DELAY_MILLIS)) {
+                && !thread.schedule(this::broadcastUrgent, BROADCAST_DELAY_MILLIS)) {
             LOG.debug("skipping a metadata broadcast: this node is shutting down");
         }
     }
@@ -507,7 +508,7 @@ public final class ClusterManager {
     private void sendPeriodicMessages(long now) {
         var _ = PerThreadMessageBatch.begin();
         try {
-            monitors.heartbeats().onTick(now, membership.known());
+            boolean hasSentHeartbeats = monitors.heartbeats().onTick(now, membership.known());
             monitors.userList().onTick();
             // By the clock, because metadata expires even if the ticks are late.
             if (now - metadataDueNanos >= 0
@@ -515,8 +516,10 @@ public final class ClusterManager {
                 metadataDueNanos =
                         now + TimeUnit.MILLISECONDS.toNanos(TICKS_PER_METADATA * TICK_MILLIS);
                 remote.broadcastAll();
+            } else if (hasSentHeartbeats) {
+                remote.broadcastChanges();
             } else {
-                remote.broadcastDue(now);
+                remote.broadcastUrgent();
             }
         } finally {
             PerThreadMessageBatch.end();
@@ -563,9 +566,9 @@ public final class ClusterManager {
         return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience()) != null;
     }
 
-    private void broadcastChanges() {
+    private void broadcastUrgent() {
         isBroadcastDue.set(false);
-        remote.broadcastDue(runtime.nanoTime());
+        remote.broadcastUrgent();
     }
 
     // ---- Membership

@@ -13,6 +13,8 @@ import io.sierra.cluster.health.ReplicationLagTracker;
 import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.cluster.remote.PartitionMetadataCache;
+import io.sierra.cluster.remote.RemoteReadManager;
+import io.sierra.cluster.remote.WatchedPartitions;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.transport.PeerTransport;
@@ -20,6 +22,7 @@ import io.sierra.storage.deadline.DeadlineClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +43,15 @@ public final class PeerHealthMonitors {
     private final ClockSkewEstimator clocks;
     private final PartitionMetadataCache known;
     private final UserListTracker userList;
+    private final WatchedPartitions watched;
+    private final ClusterThread thread;
+
+    /** Whether additional heartbeats are about to report newly watched partitions. */
+    private final AtomicBoolean isWatchReportDue = new AtomicBoolean();
 
     public PeerHealthMonitors(
             ClusterOptions options,
-            PartitionMetadataCache known,
+            RemoteReadManager remote,
             ReplicaManager replicas,
             PeerTransport transport,
             ClockSkewEstimator clocks,
@@ -53,7 +61,9 @@ public final class PeerHealthMonitors {
         this.transport = transport;
         this.clocks = clocks;
         this.nodes = nodes;
-        this.known = known;
+        this.known = remote.known();
+        this.watched = remote.watched();
+        this.thread = runtime.thread();
         this.heartbeats =
                 new HeartbeatMonitor(
                         ElectionTerms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
@@ -83,6 +93,16 @@ public final class PeerHealthMonitors {
                         this::sendHeartbeats,
                         options.patience(),
                         runtime.nanoClock());
+        watched.onAdded(this::reportWatchedPartitions);
+    }
+
+    private void reportWatchedPartitions() {
+        if (isWatchReportDue.compareAndSet(false, true)) {
+            thread.execute(() -> {
+                isWatchReportDue.set(false);
+                sendHeartbeats();
+            });
+        }
     }
 
     /**
@@ -117,6 +137,7 @@ public final class PeerHealthMonitors {
                         links.ownReach(),
                         health.ownHealth(),
                         userList.ownVersion(),
+                        watched.ids(),
                         timestamps);
         var _ = transport.send(node, heartbeat.encode());
     }

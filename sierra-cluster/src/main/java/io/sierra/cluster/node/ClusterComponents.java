@@ -138,7 +138,7 @@ final class ClusterComponents {
         // Failure detection
         this.monitors =
                 new PeerHealthMonitors(
-                        options, known, replicas, transport, clocks, this::nodes, runtime);
+                        options, remote, replicas, transport, clocks, this::nodes, runtime);
         this.quorums = newQuorumTracker(shared.table(), monitors);
         this.availability = newAvailability(monitors, readIndex, quorums);
 
@@ -344,7 +344,7 @@ final class ClusterComponents {
                 partitioning.partitionCount(),
                 remote,
                 readIndex.rounds(),
-                id -> onVisible(partitioning.bucketOf(id)),
+                this::onRemoteEnd,
                 runtime);
     }
 
@@ -429,17 +429,19 @@ final class ClusterComponents {
 
     /** Handles newly committed entries of a bucket, on the bucket's thread. */
     private void onCommitted(int bucketId) {
-        onVisible(bucketId);
-        manager.onCommitted();
+        visibility.onBatch(bucketId);
+        onBatch.accept(bucketId);
+        manager.broadcastIfUrgent();
     }
 
     private void onLeaderChanged(int partitionId) {
         router.onLeaderChanged(partitionId);
     }
 
-    private void onVisible(int bucketId) {
-        visibility.onBatch(bucketId);
-        onBatch.accept(bucketId);
+    /** Handles events that have become readable from other nodes. */
+    private void onRemoteEnd(int partitionId) {
+        visibility.onEnd(partitionId);
+        onBatch.accept(partitioning.bucketOf(partitionId));
     }
 
     /** Switches readers to remote replicas if the local replica is unusable or late. */
@@ -537,7 +539,7 @@ final class ClusterComponents {
     private final class RemoteListener implements RemoteReadManager.Listener {
         @Override
         public void onEnd(int partitionId) {
-            onVisible(partitioning.bucketOf(partitionId));
+            onRemoteEnd(partitionId);
         }
 
         @Override

@@ -32,8 +32,7 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
         }
         components.monitors.heartbeats().onMessage(node, nanoClock.getAsLong());
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT ->
-                    components.monitors.onHeartbeat(node, Heartbeat.decode(message));
+            case MessageKinds.HEARTBEAT -> onHeartbeat(node, Heartbeat.decode(message));
             case MessageKinds.PROTOCOL_AGREEMENT -> components.manager.onProtocolAgreement(message);
             case MessageKinds.FIND_TERMS,
                     MessageKinds.TERMS,
@@ -61,6 +60,12 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
                 }
             }
         }
+    }
+
+    private void onHeartbeat(int node, Heartbeat heartbeat) {
+        components.monitors.onHeartbeat(node, heartbeat);
+        components.remote.onWatched(node, heartbeat.watched());
+        components.manager.broadcastIfUrgent();
     }
 
     @Override

@@ -8,37 +8,27 @@ import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
+import java.util.BitSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the nodes that have no replica of a partition informed of its leader, voters and committed
  * end. A node sends this metadata for the partitions that it leads, or holds while they have no
- * leader. Confined to one thread, except for {@link #hasListeners}, {@link #isPrompt} and {@link
- * #onRead}.
+ * leader. Confined to one thread, except for {@link #isUrgent} and {@link #onWatched}.
  *
- * <p>A new leader or configuration is announced at once. New ends go at once to the nodes that read
- * from this node. The other nodes share a fixed budget of messages, so that the traffic does not
- * grow with the product of nodes and commits.
+ * <p>A new leader or configuration is announced at once, and so is a new end to the nodes that
+ * {@linkplain WatchedPartitions watch} its partition. Other ends accompany the next heartbeat, so
+ * that appends cause no messages to the nodes that have not asked for them.
  */
 final class PartitionMetadataBroadcaster {
     private static final int EXPECTED_BYTES = 1 << 10;
-
-    /** The budget is 100 messages per second, with bursts of 500. */
-    private static final long NANOS_PER_MESSAGE = TimeUnit.MILLISECONDS.toNanos(10);
-
-    private static final long BURST_NANOS = 500 * NANOS_PER_MESSAGE;
-
-    /** The longest delay of a new end, whatever the budget. */
-    private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    /** Time after its last request for which a node counts as a reader. */
-    private static final long READER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final int ownNode;
     private final ReplicaStateTable table;
@@ -49,36 +39,40 @@ final class PartitionMetadataBroadcaster {
     /** Other nodes that are up. */
     private final Map<Integer, Recipient> others = new TreeMap<>();
 
-    private final Set<Integer> newReaders = ConcurrentHashMap.newKeySet();
+    /** By node index: the partitions that the node watches. */
+    private final Map<Integer, BitSet> watchedByNode = new ConcurrentHashMap<>();
 
-    /** By partition id: the newest state that this node has announced to any node. */
-    private final @Nullable Announcement[] announcements;
+    /** Whether the nodes or their watched partitions have changed since the last selection. */
+    private final AtomicBoolean hasOtherRecipients = new AtomicBoolean(true);
+
+    /** By partition id: the newest state that this node has announced, or is about to announce. */
+    private final AtomicReferenceArray<@Nullable Announcement> announcements;
 
     /** The partitions to announce, as of {@link #knownVersion}. */
     private int[] partitions = {};
 
-    private long knownVersion = -1;
+    /** Those of the {@link #partitions} that a node without a replica watches. */
+    @Published private volatile int[] watchedPartitions = {};
+
+    @Published private volatile long knownVersion = -1;
+
+    /** Whether any of the {@link #partitions} is led by this node. */
+    @Published private volatile boolean leadsAny;
 
     /** Number of the last announcement. */
     private long lastNumber;
-
-    /** Time until the budget allows the next broadcast, as of {@link #debtAtNanos}. */
-    private long debtNanos = -BURST_NANOS;
-
-    private long debtAtNanos;
-
-    @Published private volatile boolean hasListeners;
-    @Published private volatile boolean isPrompt;
 
     private record Announcement(
             long number, ReplicaStateSnapshot view, PartitionMetadata metadata) {}
 
     private static final class Recipient {
-        /** Number of the last announcement that the node was sent. */
+        /** The node has been sent all announcements up to this number. */
         long sentNumber;
 
-        /** Remaining time for which the node counts as a reader. */
-        long readerNanos;
+        /** The node has been sent the announcements of its watched partitions up to this number. */
+        long sentWatchedNumber;
+
+        BitSet watched = new BitSet();
     }
 
     PartitionMetadataBroadcaster(
@@ -93,7 +87,7 @@ final class PartitionMetadataBroadcaster {
         this.known = known;
         this.store = store;
         this.sender = sender;
-        this.announcements = new Announcement[partitionCount];
+        this.announcements = new AtomicReferenceArray<>(partitionCount);
     }
 
     void onNode(int node, boolean isUp) {
@@ -102,81 +96,87 @@ final class PartitionMetadataBroadcaster {
         } else {
             others.remove(node);
         }
-        knownVersion = -1;
+        hasOtherRecipients.set(true);
     }
 
-    /** Returns true if the last broadcast had recipients: nodes that lack a partition led here. */
-    boolean hasListeners() {
-        return hasListeners;
+    /** Records the partitions that a node has listed in its heartbeat. */
+    void onWatched(int node, BitSet partitionIds) {
+        if (!partitionIds.equals(watchedByNode.put(node, partitionIds))) {
+            hasOtherRecipients.set(true);
+        }
     }
 
-    /** Returns true if {@link #broadcastDue} would send a new end at once. */
-    boolean isPrompt() {
-        return isPrompt;
-    }
-
-    void onRead(int node) {
-        newReaders.add(node);
+    /** Returns true if {@link #broadcastUrgent} may have something to send. */
+    boolean isUrgent() {
+        if (leadsAny && (hasOtherRecipients.get() || known.version() != knownVersion)) {
+            return true;
+        }
+        for (int id : watchedPartitions) {
+            Announcement last = announcements.get(id);
+            if (last != null && last.metadata.end() != store.watermark(id)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Sends all metadata, to recover from message loss. */
     void broadcastAll() {
-        var _ = update();
-        others.forEach((node, recipient) -> {
-            var _ = send(node, recipient, /* afterNumber= */ 0);
-        });
+        others.values().forEach(recipient -> recipient.sentNumber = 0);
+        broadcastChanges();
     }
 
-    /** Sends the changes that are urgent or fit the budget. */
-    void broadcastDue(long nowNanos) {
-        long elapsed = Math.clamp(nowNanos - debtAtNanos, 0, READER_NANOS);
-        debtAtNanos = nowNanos;
-        debtNanos = Math.max(debtNanos - elapsed, -BURST_NANOS);
-        boolean isForAll = update() || debtNanos <= 0;
-        boolean hasReaders = false;
-        for (Map.Entry<Integer, Recipient> other : others.entrySet()) {
-            Recipient recipient = other.getValue();
-            recipient.readerNanos =
-                    newReaders.remove(other.getKey())
-                            ? READER_NANOS
-                            : Math.max(0, recipient.readerNanos - elapsed);
-            boolean isReader = recipient.readerNanos > 0;
-            hasReaders |= isReader;
-            if ((isReader || isForAll)
-                    && send(other.getKey(), recipient, recipient.sentNumber)
-                    && !isReader) {
-                debtNanos = Math.min(debtNanos + NANOS_PER_MESSAGE, MAX_DELAY_NANOS);
-            }
+    /** Sends everything that has changed. */
+    void broadcastChanges() {
+        var _ = selectPartitions();
+        var _ = update(partitions);
+        others.forEach(this::sendChanges);
+    }
+
+    /** Sends new leaders and configurations, and the new ends of watched partitions. */
+    void broadcastUrgent() {
+        boolean isReconfigured = update(selectPartitions() ? partitions : watchedPartitions);
+        others.forEach(isReconfigured ? this::sendChanges : this::sendWatchedChanges);
+    }
+
+    /** Selects the partitions to announce; returns false if the last selection is still valid. */
+    private boolean selectPartitions() {
+        long version = known.version();
+        if (!hasOtherRecipients.getAndSet(false) && version == knownVersion) {
+            return false;
         }
-        isPrompt = hasListeners && (hasReaders || debtNanos <= 0);
+        knownVersion = version;
+        others.forEach((node, recipient) -> {
+            BitSet watched = watchedByNode.getOrDefault(node, recipient.watched);
+            if (!watched.equals(recipient.watched)) {
+                recipient.watched = watched;
+                recipient.sentWatchedNumber = recipient.sentNumber;
+            }
+        });
+        partitions =
+                IntStream.range(0, announcements.length()).filter(this::isToBeAnnounced).toArray();
+        leadsAny = IntStream.of(partitions).anyMatch(id -> leads(id, table.viewOf(id)));
+        watchedPartitions = IntStream.of(partitions).filter(this::hasWatcher).toArray();
+        return true;
     }
 
     /** Updates the announcements; returns true if a leader or a configuration has changed. */
-    private boolean update() {
-        long version = known.version();
-        if (version != knownVersion) {
-            knownVersion = version;
-            partitions =
-                    IntStream.range(0, announcements.length)
-                            .filter(this::isToBeAnnounced)
-                            .toArray();
-        }
-        boolean isUrgent = false;
-        boolean leadsAny = false;
-        for (int id : partitions) {
+    private boolean update(int[] partitionIds) {
+        boolean isReconfigured = false;
+        for (int id : partitionIds) {
             ReplicaStateSnapshot view = table.viewOf(id);
             boolean leads = leads(id, view);
-            leadsAny |= leads;
             long end = store.watermark(id);
-            Announcement last = announcements[id];
+            Announcement last = announcements.get(id);
             if (!leads && !isHeldWithoutLeader(id, view)) {
-                announcements[id] = null; // changed by another thread since the selection
+                announcements.set(id, null); // changed by another thread since the selection
             } else if (last == null || end != last.metadata.end() || !view.equals(last.view)) {
                 PartitionMetadata metadata = metadataOf(id, view, end);
-                announcements[id] =
+                announcements.set(
+                        id,
                         new Announcement(
-                                ++lastNumber, view, leads ? metadata : metadata.withInvertedId());
-                isUrgent |=
+                                ++lastNumber, view, leads ? metadata : metadata.withInvertedId()));
+                isReconfigured |=
                         leads
                                 && (last == null
                                         || last.view.leader() == null
@@ -185,8 +185,7 @@ final class PartitionMetadataBroadcaster {
                                                 != view.configurationIndex());
             }
         }
-        hasListeners = leadsAny;
-        return isUrgent;
+        return isReconfigured;
     }
 
     private boolean isToBeAnnounced(int id) {
@@ -203,11 +202,25 @@ final class PartitionMetadataBroadcaster {
 
     private boolean hasListener(ReplicaStateSnapshot view) {
         for (int node : others.keySet()) {
-            boolean isVoter = false;
-            for (Member voter : view.voters()) {
-                isVoter |= voter.node() == node;
+            if (!isVoter(node, view)) {
+                return true;
             }
-            if (!isVoter) {
+        }
+        return false;
+    }
+
+    private boolean hasWatcher(int id) {
+        for (Map.Entry<Integer, Recipient> other : others.entrySet()) {
+            if (other.getValue().watched.get(id) && !isVoter(other.getKey(), table.viewOf(id))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isVoter(int node, ReplicaStateSnapshot view) {
+        for (Member voter : view.voters()) {
+            if (voter.node() == node) {
                 return true;
             }
         }
@@ -234,17 +247,28 @@ final class PartitionMetadataBroadcaster {
                 view.voters().stream().map(Member::node).toList());
     }
 
-    /** Sends a node the announcements after the given number; returns false if there are none. */
-    private boolean send(int node, Recipient recipient, long afterNumber) {
+    private void sendChanges(int node, Recipient recipient) {
+        send(node, partitions, _ -> true, recipient.sentNumber);
         recipient.sentNumber = lastNumber;
+        recipient.sentWatchedNumber = lastNumber;
+    }
+
+    private void sendWatchedChanges(int node, Recipient recipient) {
+        send(node, watchedPartitions, recipient.watched::get, recipient.sentWatchedNumber);
+        recipient.sentWatchedNumber = lastNumber;
+    }
+
+    /** Sends a node the selected announcements that follow the given number, if there are any. */
+    private void send(int node, int[] partitionIds, IntPredicate isSelected, long afterNumber) {
         if (afterNumber == lastNumber) {
-            return false;
+            return;
         }
         MessageWriter message = null;
-        for (int id : partitions) {
-            Announcement next = announcements[id];
+        for (int id : partitionIds) {
+            Announcement next = announcements.get(id);
             if (next != null
                     && next.number > afterNumber
+                    && isSelected.test(id)
                     && !next.metadata.voters().contains(node)) {
                 if (message == null) {
                     message = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.METADATA);
@@ -252,6 +276,8 @@ final class PartitionMetadataBroadcaster {
                 next.metadata.write(message);
             }
         }
-        return message != null && sender.send(node, message.toBytes());
+        if (message != null) {
+            var _ = sender.send(node, message.toBytes());
+        }
     }
 }

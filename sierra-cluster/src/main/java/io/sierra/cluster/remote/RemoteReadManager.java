@@ -13,6 +13,7 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +40,7 @@ public final class RemoteReadManager implements AutoCloseable {
     private final Partitioning partitioning;
     private final PartitionMetadataCache known;
     private final PartitionMetadataBroadcaster metadata;
+    private final WatchedPartitions watched;
     private final RemoteReadClient others;
     private final RemoteReadService service;
     private final ClusterReader reader;
@@ -125,6 +127,7 @@ public final class RemoteReadManager implements AutoCloseable {
         this.metadata =
                 new PartitionMetadataBroadcaster(
                         self.node(), partitionCount, table, known, store, sender);
+        this.watched = new WatchedPartitions(partitionCount, known::isHere);
         this.others = new RemoteReadClient(known, sender, budget);
         this.service =
                 new RemoteReadService(
@@ -284,10 +287,7 @@ public final class RemoteReadManager implements AutoCloseable {
                         onMetadata(PartitionMetadata.read(in));
                     }
                 }
-                case MessageKinds.READ -> {
-                    metadata.onRead(node);
-                    service.onRequest(node, in);
-                }
+                case MessageKinds.READ -> service.onRequest(node, in);
                 default -> others.onResponse(node, in);
             }
         } catch (RuntimeException e) {
@@ -332,9 +332,24 @@ public final class RemoteReadManager implements AutoCloseable {
         }
     }
 
-    /** Returns true if some node needs the metadata that {@link #broadcastAll} sends. */
-    public boolean hasListeners() {
-        return metadata.hasListeners();
+    /** Returns the partitions that consumers on this node watch. */
+    public WatchedPartitions watched() {
+        return watched;
+    }
+
+    /**
+     * Records the partitions that another node watches.
+     *
+     * @param partitionIds null if the node does not report them, and may therefore watch any
+     */
+    public void onWatched(int node, @Nullable BitSet partitionIds) {
+        metadata.onWatched(node, partitionIds == null ? allPartitionIds() : partitionIds);
+    }
+
+    private BitSet allPartitionIds() {
+        BitSet all = new BitSet();
+        all.set(0, partitioning.partitionCount());
+        return all;
     }
 
     /** Broadcasts all metadata to nodes without a replica. Not thread-safe. */
@@ -342,14 +357,19 @@ public final class RemoteReadManager implements AutoCloseable {
         metadata.broadcastAll();
     }
 
-    /** Broadcasts the changes that are urgent or fit the message budget. Not thread-safe. */
-    public void broadcastDue(long nowNanos) {
-        metadata.broadcastDue(nowNanos);
+    /** Broadcasts all changes. Not thread-safe. */
+    public void broadcastChanges() {
+        metadata.broadcastChanges();
     }
 
-    /** Returns true if {@link #broadcastDue} should run soon after a commit. */
-    public boolean broadcastsPromptly() {
-        return metadata.isPrompt();
+    /** Broadcasts the changes that must not wait for the next heartbeat. Not thread-safe. */
+    public void broadcastUrgent() {
+        metadata.broadcastUrgent();
+    }
+
+    /** Returns true if {@link #broadcastUrgent} should run soon. */
+    public boolean isBroadcastUrgent() {
+        return metadata.isUrgent();
     }
 
     /** Stops all outgoing and incoming remote reads. */

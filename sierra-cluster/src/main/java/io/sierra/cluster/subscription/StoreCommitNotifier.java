@@ -1,6 +1,7 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +24,8 @@ final class StoreCommitNotifier extends CoalescingTask {
     /** The sum of all watermarks at the last notification. */
     private long announced;
 
+    @Published private volatile WatchListener listener = WatchListener.NONE;
+
     StoreCommitNotifier(
             int partitionCount,
             EventReader reader,
@@ -37,6 +40,15 @@ final class StoreCommitNotifier extends CoalescingTask {
     /** Adds a watcher, which must not block, and must read the log once more after this call. */
     void add(Runnable watcher) {
         watchers.add(watcher);
+        listener.onWatchAll();
+    }
+
+    void reportTo(WatchListener newListener) {
+        listener = newListener;
+    }
+
+    boolean isWatched() {
+        return !watchers.isEmpty();
     }
 
     void remove(Runnable watcher) {

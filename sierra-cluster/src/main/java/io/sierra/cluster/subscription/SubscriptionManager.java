@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * threads that read events for them.
  */
 public final class SubscriptionManager implements AutoCloseable {
+    private static final long WATCH_RENEWAL_SECONDS = 5;
+
     /**
      * Limit on the total number of streams and partitions in all subscriptions and polls, which
      * concurrent commands may exceed slightly. A single-stream subscription takes about 1.5 KB.
@@ -128,6 +130,18 @@ public final class SubscriptionManager implements AutoCloseable {
 
     private static ThreadFactory daemons(String prefix) {
         return Thread.ofPlatform().daemon().name(prefix, 0).factory();
+    }
+
+    /** Reports the partitions for which consumers wait. Call once, before the first consumer. */
+    public void reportWatchersTo(WatchListener listener) {
+        tails.reportTo(listener);
+        commits.reportTo(listener);
+        var _ =
+                timer.scheduleWithFixedDelay(
+                        () -> listener.renew(id -> commits.isWatched() || tails.isWatched(id)),
+                        WATCH_RENEWAL_SECONDS,
+                        WATCH_RENEWAL_SECONDS,
+                        TimeUnit.SECONDS);
     }
 
     /** Returns the guard for consumers whose node may lag behind other nodes. */

@@ -2,6 +2,7 @@ package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The registry of the watchers that wait for events of partitions and streams. Thread-safe. */
 final class WatcherRegistry {
+    @Published private volatile WatchListener listener = WatchListener.NONE;
     private final Partitioning partitioning;
     private final List<BucketCommitNotifier> buckets = new ArrayList<>();
     private final List<PartitionEventNotifier> partitions = new ArrayList<>();
@@ -31,6 +33,10 @@ final class WatcherRegistry {
         }
     }
 
+    void reportTo(WatchListener newListener) {
+        listener = newListener;
+    }
+
     /** Handles a committed batch or the failure of a bucket. */
     void onBatch(int bucketId) {
         buckets.get(bucketId).onBatch();
@@ -39,6 +45,7 @@ final class WatcherRegistry {
     void add(int partitionId, EventWatcher watcher) {
         PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.add(watcher));
+        listener.onWatch(partitionId);
     }
 
     void remove(int partitionId, EventWatcher watcher) {
@@ -49,6 +56,7 @@ final class WatcherRegistry {
     void add(int partitionId, StreamLookupKey stream, EventWatcher watcher) {
         PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.add(stream, watcher));
+        listener.onWatch(partitionId);
     }
 
     void remove(int partitionId, StreamLookupKey stream, EventWatcher watcher) {

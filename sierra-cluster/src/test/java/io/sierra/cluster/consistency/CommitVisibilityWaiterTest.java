@@ -60,4 +60,29 @@ final class CommitVisibilityWaiterTest {
             assertThat(second).as("end that readers ask others for by then").hasValue(2);
         }
     }
+
+    @Test
+    void onBatch_skipsPartitionsWhoseWaitersAreReleased() throws Exception {
+        try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
+            AtomicInteger visits = new AtomicInteger();
+            CommitVisibilityWaiter visibility =
+                    new CommitVisibilityWaiter(
+                            node.partitioning(),
+                            node.reader(),
+                            (_, _, _) -> {},
+                            Duration.ZERO,
+                            visits::incrementAndGet);
+            int partitions = node.partitioning().partitionCount();
+            AtomicInteger released = new AtomicInteger();
+            for (int id = 0; id < partitions; id++) {
+                visibility.whenVisible(id, 1, released::incrementAndGet);
+            }
+            visibility.onTick(partitions);
+            assertThat(released).hasValue(partitions);
+
+            visits.set(0); // each visit reads the clock
+            visibility.onBatch(0);
+            assertThat(visits).hasValue(0);
+        }
+    }
 }

@@ -6,6 +6,7 @@ import io.sierra.cluster.health.Heartbeat.Health;
 import io.sierra.cluster.health.Heartbeat.Reach;
 import io.sierra.cluster.health.Heartbeat.Timestamps;
 import io.sierra.cluster.transport.MessageKinds;
+import java.util.BitSet;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,8 @@ final class HeartbeatTest {
     private static final String TYPE = "39";
     private static final String LAG_300 = "000000000000012c";
     private static final String USERS_7 = "0000000000000007";
+    private static final BitSet WATCHED = BitSet.valueOf(new long[] {1 | 1 << 9});
+    private static final String WATCHED_HEX = "0002" + "0102";
     private static final String TIMES_HEX =
             "0000000000000001" + "fffffffffffffffe" + "0000018bcfe56800";
 
@@ -32,8 +35,8 @@ final class HeartbeatTest {
         "SOME_LEADERS, OVERLOADED, 0002"
     })
     void currentHeartbeat_matchesGoldenBytes(Reach reach, Health health, String codes) {
-        Heartbeat heartbeat = new Heartbeat(300, reach, health, 7, TIMES);
-        String hex = TYPE + LAG_300 + codes + USERS_7 + TIMES_HEX;
+        Heartbeat heartbeat = new Heartbeat(300, reach, health, 7, WATCHED, TIMES);
+        String hex = TYPE + LAG_300 + codes + USERS_7 + WATCHED_HEX + TIMES_HEX;
 
         assertThat(heartbeat.encode()).startsWith(MessageKinds.HEARTBEAT);
         assertThat(HexFormat.of().formatHex(heartbeat.encode())).isEqualTo(hex);
@@ -42,8 +45,9 @@ final class HeartbeatTest {
 
     @Test
     void fieldsOfALaterRelease_areIgnored() {
-        assertThat(decode(TYPE + LAG_300 + "0101" + USERS_7 + "abcdef" + TIMES_HEX))
-                .isEqualTo(new Heartbeat(300, Reach.ALL_LEADERS, Health.HEALTHY, 7, TIMES));
+        assertThat(decode(TYPE + LAG_300 + "0101" + USERS_7 + WATCHED_HEX + "abcdef" + TIMES_HEX))
+                .isEqualTo(
+                        new Heartbeat(300, Reach.ALL_LEADERS, Health.HEALTHY, 7, WATCHED, TIMES));
     }
 
     @Test
@@ -55,6 +59,7 @@ final class HeartbeatTest {
                                 Reach.ALL_LEADERS,
                                 Health.HEALTHY,
                                 UserListTracker.UNTRACKED,
+                                /* watched= */ null,
                                 TIMES));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.health.Heartbeat.Health;
 import io.sierra.cluster.health.Heartbeat.Reach;
 import io.sierra.cluster.health.Heartbeat.Timestamps;
+import java.util.BitSet;
 import org.junit.jupiter.api.Test;
 
 final class ReplicationLagTrackerTest {
@@ -14,7 +15,15 @@ final class ReplicationLagTrackerTest {
         ReplicationLagTracker other = new ReplicationLagTracker(2);
         other.set(1, lag);
         Timestamps times = new Timestamps(1, 2, 3);
-        receive(new Heartbeat(other.get(1), Reach.ALL_LEADERS, Health.HEALTHY, 0, times).encode());
+        receive(
+                new Heartbeat(
+                                other.get(1),
+                                Reach.ALL_LEADERS,
+                                Health.HEALTHY,
+                                0,
+                                new BitSet(),
+                                times)
+                        .encode());
     }
 
     private void receive(byte[] heartbeat) {

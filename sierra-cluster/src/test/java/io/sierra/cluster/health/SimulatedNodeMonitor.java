@@ -61,6 +61,7 @@ public final class SimulatedNodeMonitor {
                         Heartbeat.Reach.SOME_LEADERS,
                         health.ownHealth(),
                         UserListTracker.UNKNOWN,
+                        remote.watched().ids(),
                         new Heartbeat.Timestamps(0, 0, 0));
         var _ = sender.send(node, heartbeat.encode());
     }
@@ -73,8 +74,11 @@ public final class SimulatedNodeMonitor {
     public void onMessage(int node, byte[] message, long nowNanos) {
         heartbeats.onMessage(node, nowNanos);
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT ->
-                    health.onHeartbeat(node, Heartbeat.decode(message).health());
+            case MessageKinds.HEARTBEAT -> {
+                Heartbeat heartbeat = Heartbeat.decode(message);
+                health.onHeartbeat(node, heartbeat.health());
+                remote.onWatched(node, heartbeat.watched());
+            }
             case MessageKinds.METADATA -> remote.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
         }
@@ -82,11 +86,13 @@ public final class SimulatedNodeMonitor {
 
     /** Must be called every 50 ms. */
     public void onTick(long nowNanos) {
-        heartbeats.onTick(nowNanos, others);
+        boolean hasSentHeartbeats = heartbeats.onTick(nowNanos, others);
         if (ticks % TICKS_PER_METADATA == 0) {
             remote.broadcastAll();
+        } else if (hasSentHeartbeats) {
+            remote.broadcastChanges();
         } else {
-            remote.broadcastDue(nowNanos);
+            remote.broadcastUrgent();
         }
         if (++ticks % TICKS_PER_CHECK == 0) {
             health.onTick(

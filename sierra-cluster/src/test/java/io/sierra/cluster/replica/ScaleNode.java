@@ -165,13 +165,13 @@ final class ScaleNode implements AutoCloseable {
     }
 
     private void onCommitted() {
-        if (remote.broadcastsPromptly() && !isBroadcastDue) {
+        if (remote.isBroadcastUrgent() && !isBroadcastDue) {
             isBroadcastDue = true;
             time.after(
                     2 * MILLI,
                     () -> {
                         isBroadcastDue = false;
-                        remote.broadcastDue(time.now());
+                        remote.broadcastUrgent();
                     });
         }
     }

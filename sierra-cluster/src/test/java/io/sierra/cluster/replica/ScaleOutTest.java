@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests dormancy, adaptive timeouts and the metadata budget on six nodes, in virtual time. */
+/** Tests dormancy, adaptive timeouts and the broadcast of ends on six nodes, in virtual time. */
 @IntegrationTest
 final class ScaleOutTest {
     private static final int NODES = 6;
@@ -88,15 +88,43 @@ final class ScaleOutTest {
     }
 
     @Test
-    void newEnds_reachAllNodes_atOnceOrWithinTheBudget() {
+    void newEnds_reachWatchingNodesAtOnce() {
         becomeDormant();
-        var _ = cluster.load(/* perNodeAndSecond= */ 5, /* seconds= */ 1);
-        assertEndsAgreeAfter(10 * MILLI);
+        cluster.nodes.forEach(node -> node.remote.watched().onWatchAll());
+        var _ = cluster.pass(300 * MILLI);
 
-        var _ = cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 2);
+        for (int perSecond : List.of(5, 200)) {
+            var _ = cluster.load(perSecond, /* seconds= */ 1);
+            assertEndsAgreeAfter(10 * MILLI);
+        }
+    }
+
+    @Test
+    void newEnds_reachOtherNodesOnlyWithHeartbeats() {
+        becomeDormant();
+        int heartbeatsPerSecond = 4;
+        int peers = NODES - 1;
+
         assertThat(cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 1).metadataMessages)
-                .isLessThan(NODES * 115);
+                .isLessThanOrEqualTo(NODES * peers * (heartbeatsPerSecond + 1));
         assertEndsAgreeAfter(300 * MILLI);
+    }
+
+    @Test
+    void newEnds_reachANodeThatBeginsToWatch_beforeTheNextHeartbeat() {
+        becomeDormant();
+        var _ = cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 1);
+        var _ = cluster.pass(10 * MILLI);
+
+        for (ScaleNode leader : cluster.nodes) {
+            for (int node = 0; node < NODES; node++) {
+                leader.remote.onWatched(node, /* partitionIds= */ null);
+            }
+            assertThat(leader.remote.isBroadcastUrgent()).isTrue();
+            leader.remote.broadcastUrgent();
+        }
+
+        assertEndsAgreeAfter(5 * MILLI);
     }
 
     private void assertEndsAgreeAfter(long delay) {
