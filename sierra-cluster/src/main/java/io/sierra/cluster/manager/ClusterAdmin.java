@@ -1,6 +1,7 @@
 package io.sierra.cluster.manager;
 
 import io.sierra.cluster.config.ClusterOptions;
+import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.NoLeaderException;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates, plans and starts an operator's changes to the nodes of the cluster. */
 public final class ClusterAdmin implements TopologyAdmin {
-    private static final long REMOVAL_TIMEOUT_SECONDS = 30;
+    private static final long AGREEMENT_TIMEOUT_SECONDS = 30;
     private static final long ELECTION_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long ELECTION_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -88,6 +89,11 @@ public final class ClusterAdmin implements TopologyAdmin {
     }
 
     @Override
+    public CellLayout cells() {
+        return nodes.get().cells();
+    }
+
+    @Override
     public boolean isConfirmed(int protocol) throws IOException {
         return thread.call(() -> protocols.includes(protocol));
     }
@@ -120,18 +126,32 @@ public final class ClusterAdmin implements TopologyAdmin {
 
     @Override
     public void remove(int node) throws IOException {
-        Future<Boolean> isRemoved =
-                retryDuringElection(() -> beginRemoval(node), LockSupport::parkNanos);
+        await(
+                retryDuringElection(() -> beginRemoval(node), LockSupport::parkNanos),
+                "the removal of node " + node);
+    }
+
+    @Override
+    public Plan planCells() throws IOException {
+        return planOf(thread.call(this::topologyWithCells));
+    }
+
+    @Override
+    public void moveIntoCells() throws IOException {
+        await(beginMoveIntoCells(), "the move into cells");
+    }
+
+    private static void await(Future<Boolean> outcome, String change) throws IOException {
         try {
-            if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!outcome.get(AGREEMENT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
-                        "another change of the cluster has superseded the removal of node %d: repeat the command"
-                                .formatted(node));
+                        "another change of the cluster has superseded %s: repeat the command"
+                                .formatted(change));
             }
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException(
-                    "the removal of node %d is not confirmed, but may still take effect: check `sierradb cluster status`"
-                            .formatted(node),
+                    "%s is not confirmed, but may still take effect: check `sierradb cluster status`"
+                            .formatted(change),
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -151,13 +171,27 @@ public final class ClusterAdmin implements TopologyAdmin {
         return attempt.run();
     }
 
-    /** Starts a removal; see {@link TopologyAgreement#outcomeOfRemoval}. */
+    /** Starts a removal; see {@link TopologyAgreement#outcomeOf}. */
     public Future<Boolean> beginRemoval(int node) throws IOException {
         return thread.call(() -> {
             topology.apply(topologyWithout(node));
             reconcile.run();
-            return topology.outcomeOfRemoval(node);
+            return topology.outcomeOf(step -> !step.zones().containsKey(node));
         });
+    }
+
+    /** Starts the move into cells; see {@link TopologyAgreement#outcomeOf}. */
+    public Future<Boolean> beginMoveIntoCells() throws IOException {
+        return thread.call(() -> {
+            topology.apply(topologyWithCells());
+            reconcile.run();
+            return topology.outcomeOf(Topology.Step::hasCells);
+        });
+    }
+
+    private Topology topologyWithCells() throws IOException {
+        checkNotFenced();
+        return topology.planCells();
     }
 
     private Plan planOf(Topology planned) {

@@ -35,6 +35,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.FormatFeatures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -192,7 +193,7 @@ public final class ClusterManager {
                         partitioning.partitionCount(), membership, table, replicas::setTargets);
         this.protocols = new ProtocolVersionAgreement(device);
         this.features = newFeatureActivator(membership);
-        this.topology = new TopologyAgreement(membership, device, zone);
+        this.topology = new TopologyAgreement(membership, device, zone, features::enable);
 
         // Tracking of partitions and peers
         this.partitions = newPartitionScanner();
@@ -318,6 +319,10 @@ public final class ClusterManager {
 
     private void applyStoredState(NodeIdentity identity) throws IOException {
         membership.onLostDisks(LostDisks.read(device));
+        if (membership.topology().involvesCells()) {
+            store.addFeature(
+                    FormatFeatures.CELLS); // a repair may have rebuilt meta.json without it
+        }
         if (identity.clusterId() != null || !isEmpty) {
             features.onStore();
         }

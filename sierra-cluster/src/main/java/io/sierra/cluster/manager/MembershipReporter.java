@@ -60,6 +60,7 @@ final class MembershipReporter {
                 counts.nodeCount(),
                 counts.replicationFactor(),
                 shownZones,
+                topology.cells(),
                 members,
                 voters,
                 fence == null ? membership.missing() : List.of(),

@@ -1,5 +1,6 @@
 package io.sierra.cluster.manager;
 
+import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
@@ -24,6 +25,7 @@ public record MembershipSnapshot(
         int nodeCount,
         int replicationFactor,
         Map<Integer, String> zones,
+        CellLayout cells,
         List<ClusterStatus.Member> members,
         Set<Integer> voters,
         List<Integer> missing,

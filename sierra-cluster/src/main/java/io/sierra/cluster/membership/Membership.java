@@ -150,7 +150,7 @@ public final class Membership {
         }
     }
 
-    /** Returns the agreed zones and removals. */
+    /** Returns the agreed zones, cells and removals. */
     public Topology topology() {
         return topology;
     }
@@ -175,13 +175,7 @@ public final class Membership {
             return new ClusterSize(
                     topology.number(), step.zones().size(), step.replicationFactor());
         }
-        ClusterSize latest = size;
-        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            ClusterSize reported = peer.getValue().hello.size();
-            if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
-                latest = reported;
-            }
-        }
+        ClusterSize latest = reportedSize();
         Wanted common = wantedBy(0);
         if (common == null || (latest.isAgreed() && latest.matches(common))) {
             return latest;
@@ -192,6 +186,18 @@ public final class Membership {
                         < needed
                 ? latest
                 : new ClusterSize(latest.number() + 1, count, common.replicationFactor());
+    }
+
+    /** Returns the newest size that this node or any member uses. */
+    ClusterSize reportedSize() {
+        ClusterSize latest = size;
+        for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
+            ClusterSize reported = peer.getValue().hello.size();
+            if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
+                latest = reported;
+            }
+        }
+        return latest;
     }
 
     private static int majorityOf(int count) {

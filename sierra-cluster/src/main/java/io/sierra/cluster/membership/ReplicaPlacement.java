@@ -1,6 +1,7 @@
 package io.sierra.cluster.membership;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -12,6 +13,9 @@ import java.util.stream.IntStream;
  * <p>Replica and leader counts differ by at most one between nodes. The table is built by adding
  * one node at a time, each taking replicas from the most loaded nodes, so growing a cluster by one
  * node moves only that node's share.
+ *
+ * <p>If a step of the topology has cells, {@link CellAssignment} gives each partition to a cell,
+ * and the partitions of each cell are balanced among its nodes.
  *
  * <p>The algorithm must never change, or existing partitions would be sought on the wrong nodes.
  */
@@ -48,20 +52,48 @@ public final class ReplicaPlacement {
     /** Computes the placement after the steps of a topology. */
     public static ReplicaPlacement of(int partitionCount, Topology topology) {
         List<Topology.Step> steps = topology.steps();
+        Topology.Step first = steps.getFirst();
         ReplicaPlacement placement =
-                of(
-                        partitionCount,
-                        steps.getFirst().zones().size(),
-                        steps.getFirst().replicationFactor());
+                first.hasCells()
+                        ? new ReplicaPlacement(new int[partitionCount][0]).after(first)
+                        : of(partitionCount, first.zones().size(), first.replicationFactor());
         for (Topology.Step step : steps.subList(1, steps.size())) {
             placement = placement.after(step);
         }
         return placement;
     }
 
-    /** Balances the replicas within the zone limit, and then the leaders among the replicas. */
     private ReplicaPlacement after(Topology.Step step) {
-        int[] nodes = step.zones().keySet().stream().mapToInt(Integer::intValue).toArray();
+        int[][] next =
+                step.hasCells()
+                        ? balanceCells(step)
+                        : balance(replicas, step.zones().keySet(), step);
+        spreadSuccessors(next, step.zones().lastKey() + 1);
+        return new ReplicaPlacement(next);
+    }
+
+    private int[][] balanceCells(Topology.Step step) {
+        int[][] next = new int[replicas.length][];
+        List<List<Integer>> partitions = CellAssignment.assign(replicas, step.cells());
+        for (int cell = 0; cell < partitions.size(); cell++) {
+            // In the order of the ids, a node's turns could all fall on the same bucket.
+            List<Integer> ids =
+                    partitions.get(cell).stream()
+                            .sorted(Comparator.comparingLong(id -> NodeAddition.mix(id, 0)))
+                            .toList();
+            int[][] before = ids.stream().map(id -> replicas[id]).toArray(int[][]::new);
+            int[][] balanced = balance(before, step.cells().get(cell), step);
+            for (int i = 0; i < balanced.length; i++) {
+                next[ids.get(i)] = balanced[i];
+            }
+        }
+        return next;
+    }
+
+    /** Balances the replicas within the zone limit, and then the leaders among the replicas. */
+    private static int[][] balance(
+            int[][] replicas, Collection<Integer> among, Topology.Step step) {
+        int[] nodes = among.stream().mapToInt(Integer::intValue).sorted().toArray();
         String[] zones = new String[step.zones().lastKey() + 1];
         step.zones().forEach((node, zone) -> zones[node] = zone);
         int limit = step.zoneLimit();
@@ -78,7 +110,7 @@ public final class ReplicaPlacement {
         int[][] leaders =
                 ReplicaBalancer.assign(
                         Arrays.stream(replicas)
-                                .map(row -> new int[] {row[0]})
+                                .map(row -> Arrays.copyOf(row, Math.min(1, row.length)))
                                 .toArray(int[][]::new),
                         nodes,
                         /* copies= */ 1,
@@ -87,8 +119,7 @@ public final class ReplicaPlacement {
             next[id][NodeAddition.indexOf(next[id], leaders[id][0])] = next[id][0];
             next[id][0] = leaders[id][0];
         }
-        spreadSuccessors(next, zones.length);
-        return new ReplicaPlacement(next);
+        return next;
     }
 
     /** Node indexes of a partition's replicas, the preferred leader first. */

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Enables an optional feature of the storage format, such as erasure, on all nodes once any node
  * uses it. A node announces its features in its {@link Handshake}, and enables those of the other
- * members. No node has to consent, because every release that can join the cluster supports them.
+ * members. No node has to consent, because a feature is first used only if every member supports
+ * it.
  *
  * <p>The first append that needs a feature waits briefly until the responsive members have enabled
  * it, because they interpret what they read from other nodes by their own features. A node that is
@@ -35,7 +36,8 @@ public final class StorageFeatureActivator {
                     FormatFeatures.ERASURES,
                     FormatFeatures.EXPIRED,
                     FormatFeatures.COMPRESSED,
-                    FormatFeatures.TAKEOVERS);
+                    FormatFeatures.TAKEOVERS,
+                    FormatFeatures.CELLS);
 
     private final Membership membership;
     private final StoreEngine store;

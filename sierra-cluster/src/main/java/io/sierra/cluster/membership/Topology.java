@@ -1,6 +1,9 @@
 package io.sierra.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.sierra.cluster.partition.ElectionTerms;
 import java.util.Collection;
 import java.util.Collections;
@@ -15,13 +18,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The agreed history of a cluster's nodes and their availability zones, for a cluster that uses
- * zones or has removed a node. Replica placement is a pure function of {@code steps}: each step
- * moves as few replicas as possible from the step before.
+ * The agreed history of a cluster's nodes, availability zones and cells, for a cluster that uses
+ * zones or cells, or has removed a node. Replica placement is a pure function of {@code steps}:
+ * each step moves as few replicas as possible from the step before.
  *
  * @param number increases with each agreement, and continues the numbers of the cluster size
  * @param resizeNumber number of the resize request that the last step fulfills; 0 if none
- * @param steps the successive node sets; the first has the nodes 0 to N - 1 and no zones
+ * @param steps the successive node sets; the first has cells, or else the nodes 0 to N - 1 and no
+ *     zones
  */
 public record Topology(
         @JsonProperty("number") long number,
@@ -47,12 +51,23 @@ public record Topology(
      * The nodes of the cluster at one time.
      *
      * @param zones zone names by node index; all names are empty in a cluster without zones
+     * @param cells the nodes of each cell; empty if any nodes may share a partition
      */
     public record Step(
             @JsonProperty("replication_factor") int replicationFactor,
-            @JsonProperty("zones") SortedMap<Integer, String> zones) {
+            @JsonProperty("zones") SortedMap<Integer, String> zones,
+            @JsonProperty("cells")
+                    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+                    @JsonSetter(nulls = Nulls.AS_EMPTY)
+                    List<List<Integer>> cells) {
         public Step {
             zones = Collections.unmodifiableSortedMap(new TreeMap<>(zones));
+            cells = cells.stream().map(List::copyOf).toList();
+        }
+
+        /** Creates a step without cells. */
+        public Step(int replicationFactor, SortedMap<Integer, String> zones) {
+            this(replicationFactor, zones, List.of());
         }
 
         /** Returns the step with the nodes 0 to {@code nodeCount - 1} and no zones. */
@@ -60,6 +75,24 @@ public record Topology(
             SortedMap<Integer, String> zones = new TreeMap<>();
             IntStream.range(0, nodeCount).forEach(node -> zones.put(node, ""));
             return new Step(replicationFactor, zones);
+        }
+
+        Step withCells(List<List<Integer>> divided) {
+            return new Step(replicationFactor, zones, divided);
+        }
+
+        public boolean hasCells() {
+            return !cells.isEmpty();
+        }
+
+        /** Returns the number of cells for which the nodes suffice. */
+        int cellCount() {
+            return zones.size() / replicationFactor;
+        }
+
+        /** Like {@link #cells}, but nodes that are too few for two cells count as one cell. */
+        public List<List<Integer>> effectiveCells() {
+            return cellCount() == 1 ? List.of(List.copyOf(zones.keySet())) : cells;
         }
 
         public boolean hasZones() {
@@ -79,6 +112,17 @@ public record Topology(
                                     >= replicationFactor)
                     .findFirst()
                     .orElseThrow();
+        }
+
+        /** The text breaks ties between topologies, so without cells it equals that of 0.10.0. */
+        @Override
+        public String toString() {
+            return "Step[replicationFactor="
+                    + replicationFactor
+                    + ", zones="
+                    + zones
+                    + (hasCells() ? ", cells=" + cells : "")
+                    + "]";
         }
     }
 
@@ -112,6 +156,13 @@ public record Topology(
 
     public boolean exists() {
         return !steps.isEmpty();
+    }
+
+    /**
+     * Returns true if any step has cells, so that only a release with cells can follow the steps.
+     */
+    public boolean involvesCells() {
+        return steps.stream().anyMatch(Step::hasCells);
     }
 
     /**

@@ -7,8 +7,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations with which an operator inspects and changes a cluster's nodes and availability
- * zones. Thread-safe. An invalid request throws {@link IllegalArgumentException}, and a request
+ * The operations with which an operator inspects and changes a cluster's nodes, availability zones
+ * and cells. Thread-safe. An invalid request throws {@link IllegalArgumentException}, and a request
  * that may succeed later throws {@link IOException}.
  */
 public interface TopologyAdmin {
@@ -28,6 +28,9 @@ public interface TopologyAdmin {
     /** Returns the zone of each node in the cluster status, which is empty if the node has none. */
     Map<Integer, String> zones();
 
+    /** Returns the cells of the cluster, or why it has none. */
+    CellLayout cells();
+
     /**
      * Returns true if every node, even one that is down, has confirmed a protocol version. Blocks.
      */
@@ -44,4 +47,12 @@ public interface TopologyAdmin {
 
     /** Removes a node, whose replicas are then rebuilt. Blocks until the live nodes agree. */
     void remove(int node) throws IOException;
+
+    /** Plans the move into cells without starting it. Blocks. */
+    Plan planCells() throws IOException;
+
+    /**
+     * Divides the nodes into cells, into which the replicas then move. Blocks until nodes agree.
+     */
+    void moveIntoCells() throws IOException;
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.meta.FormatFeatures;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,12 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's {@link Topology} (the cluster's nodes and their availability zones) in
+ * Keeps this node's {@link Topology} (the cluster's nodes, availability zones and cells) in
  * agreement with the other nodes. Nodes send their zone and topology with each handshake, and adopt
  * the newest topology. Not thread-safe.
  *
  * <p>The topology only sets the targets of configuration changes, so a temporary disagreement can
  * cause needless moves but cannot lose data.
+ *
+ * <p>Release 0.10.0 would ignore cells, and compute another placement. A node therefore enables the
+ * store feature {@value FormatFeatures#CELLS}, which makes that release reject the node and its
+ * store, before it stores or announces a topology with cells.
  */
 public final class TopologyAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyAgreement.class);
@@ -44,10 +49,21 @@ public final class TopologyAgreement {
     private final Membership membership;
     private final Device device;
     private final String zone;
+    private final StoreFeatures features;
+    private final CellPolicy cellPolicy;
     private final Map<Integer, Announcement> announcements = new HashMap<>();
 
-    /** By removed node, the outcomes that callers of {@link #outcomeOfRemoval} wait for. */
-    private final Map<Integer, CompletableFuture<Boolean>> removals = new HashMap<>();
+    /** The outcomes that callers of {@link #outcomeOf} wait for. */
+    private final List<Outcome> outcomes = new ArrayList<>();
+
+    private boolean hasLoggedFeatureFailure;
+
+    /** Permanently enables a feature in this node's store, and announces it. */
+    public interface StoreFeatures {
+        void enable(String feature) throws IOException;
+    }
+
+    private record Outcome(Predicate<Step> goal, CompletableFuture<Boolean> isReached) {}
 
     /** Follows the fields of a {@link Handshake}. */
     record Announcement(
@@ -60,10 +76,14 @@ public final class TopologyAgreement {
             @JsonProperty("topology") Topology topology) {}
 
     /** Restores the stored topology; {@code zone} is this node's zone, or empty. */
-    public TopologyAgreement(Membership membership, Device device, String zone) throws IOException {
+    public TopologyAgreement(
+            Membership membership, Device device, String zone, StoreFeatures features)
+            throws IOException {
         this.membership = membership;
         this.device = device;
         this.zone = zone;
+        this.features = features;
+        this.cellPolicy = new CellPolicy(membership);
         Topology stored = read(device, membership.identity().clusterId());
         if (stored.exists()) {
             membership.onTopology(stored);
@@ -154,11 +174,11 @@ public final class TopologyAgreement {
             // Outranks a concurrent removal or resize that a minority has stored.
             latest = current.confirmed();
         }
-        if (latest.equals(current) && !removals.isEmpty() && isAdoptedByLiveNodes()) {
-            removals.forEach((node, outcome) -> outcome.complete(current.excludes(node)));
-            removals.clear();
+        if (latest.equals(current) && !outcomes.isEmpty() && isAdoptedByLiveNodes()) {
+            outcomes.forEach(it -> it.isReached.complete(it.goal.test(currentStep())));
+            outcomes.clear();
         }
-        if (latest.equals(current)) {
+        if (latest.equals(current) || !tryEnableFeatureFor(latest)) {
             return false;
         }
         try {
@@ -171,6 +191,29 @@ public final class TopologyAgreement {
         }
         membership.onTopology(latest);
         return true;
+    }
+
+    private boolean tryEnableFeatureFor(Topology topology) {
+        try {
+            enableFeatureFor(topology);
+            return true;
+        } catch (IOException e) {
+            if (!hasLoggedFeatureFailure) {
+                LOG.error(
+                        "failed to record in the data directory that the cluster has cells;"
+                                + " retrying",
+                        e);
+            }
+            hasLoggedFeatureFailure = true;
+            return false;
+        }
+    }
+
+    private void enableFeatureFor(Topology topology) throws IOException {
+        if (topology.involvesCells()
+                && !membership.knowledge().needed().contains(FormatFeatures.CELLS)) {
+            features.enable(FormatFeatures.CELLS);
+        }
     }
 
     /** Returns true if all live nodes agree, and are a majority, also before a pending step. */
@@ -209,7 +252,7 @@ public final class TopologyAgreement {
     }
 
     private Step currentStep() {
-        ClusterSize size = membership.size();
+        ClusterSize size = membership.reportedSize();
         Wanted counts =
                 size.nodeCount() == 0
                         ? membership.wanted()
@@ -232,20 +275,29 @@ public final class TopologyAgreement {
         return new Step(wanted.replicationFactor(), zones);
     }
 
-    /** Returns the topology after a change of size or zones. A resize alone creates no topology. */
-    private Topology after(Step step, long resizeNumber) {
+    /** Returns the topology after a change of size or zones. Only zones or cells create one. */
+    private Topology after(Step wanted, long resizeNumber) {
         Topology current = membership.topology();
-        boolean isNeeded = current.exists() ? !step.equals(currentStep()) : step.hasZones();
+        if (current.exists() && wanted.equals(currentStep().withCells(List.of()))) {
+            return current;
+        }
+        Step step = cellPolicy.applyTo(wanted, currentStep());
+        boolean isNeeded = current.exists() || step.hasZones() || step.hasCells();
         return isNeeded ? append(step, resizeNumber) : current;
     }
 
     private Topology append(Step step, long resizeNumber) {
         Topology current = membership.topology();
-        List<Step> steps =
-                new ArrayList<>(current.exists() ? current.steps() : List.of(currentStep()));
+        List<Step> steps = new ArrayList<>(current.steps());
+        boolean isFoundedWithCells = step.hasCells() && cellPolicy.isNewCluster();
+        if (steps.isEmpty() && !isFoundedWithCells) {
+            steps.add(currentStep());
+        }
         steps.add(step);
         return new Topology(
-                Math.max(current.number(), membership.size().number()) + 1, resizeNumber, steps);
+                Math.max(current.number(), membership.reportedSize().number()) + 1,
+                resizeNumber,
+                steps);
     }
 
     /**
@@ -324,9 +376,57 @@ public final class TopologyAgreement {
                                 + " node that is down, and repeat the command");
             }
         }
+        Step next = new Step(Math.min(current.replicationFactor(), zones.size()), zones);
         return append(
-                new Step(Math.min(current.replicationFactor(), zones.size()), zones),
+                cellPolicy.applyTo(next, current),
                 Topology.removalAfter(membership.latestResize().number()));
+    }
+
+    /**
+     * Returns the topology with cells, which is the current topology if that has cells.
+     *
+     * @throws IllegalArgumentException if the nodes cannot be divided into cells
+     * @throws IOException if the cluster cannot adopt cells now
+     */
+    public Topology planCells() throws IOException {
+        Step current = currentStep();
+        if (current.hasCells()) {
+            return membership.topology();
+        }
+        String refusal = "cannot move the replicas into cells: ";
+        String outdated = cellPolicy.outdatedNode();
+        if (outdated != null) {
+            throw new IllegalArgumentException(
+                    refusal + outdated + ". Upgrade all nodes, and repeat the command");
+        }
+        List<Integer> down = current.zones().keySet().stream().filter(it -> !isLive(it)).toList();
+        if (!down.isEmpty()) {
+            throw new IOException(
+                    refusal
+                            + "all nodes must be up. Start or replace the nodes %s, and repeat the command"
+                                    .formatted(down));
+        }
+        if (!membership.size().isAgreed()
+                || membership.topology().awaitsMajority()
+                || membership.wanted().nodeCount() != current.zones().size()
+                || !isUnanimous()) {
+            throw new IOException(
+                    refusal
+                            + "another change of the cluster is pending. Complete it as `sierradb"
+                            + " cluster status` advises, and repeat the command");
+        }
+        String obstacle = CellDivision.obstacleIn(current);
+        if (obstacle != null) {
+            throw new IllegalArgumentException(refusal + obstacle);
+        }
+        return append(
+                current.withCells(CellDivision.divide(current, current.effectiveCells())),
+                membership.resize().number());
+    }
+
+    /** Returns the current cells, or why there are none. */
+    public CellLayout cells() {
+        return cellPolicy.isNewCluster() ? CellLayout.UNKNOWN : cellPolicy.layoutOf(currentStep());
     }
 
     /** A resize waits for all nodes, so a node that is down can only be replaced. */
@@ -355,18 +455,20 @@ public final class TopologyAgreement {
         return 2 * nodes.stream().filter(counts).count() > nodes.size();
     }
 
-    /** Stores and applies the result of {@link #planRemoval}. */
+    /** Stores and applies the result of {@link #planRemoval} or {@link #planCells}. */
     public void apply(Topology topology) throws IOException {
+        enableFeatureFor(topology);
         write(topology);
         membership.onTopology(topology);
     }
 
     /**
      * Completes once all live nodes, which must be a majority, have the same topology. The result
-     * is false if a concurrent change has replaced the removal.
+     * is false if its last step misses the goal, because a concurrent change has won.
      */
-    public Future<Boolean> outcomeOfRemoval(int node) {
-        return removals.computeIfAbsent(node, _ -> new CompletableFuture<>());
+    public Future<Boolean> outcomeOf(Predicate<Step> goal) {
+        outcomes.add(new Outcome(goal, new CompletableFuture<>()));
+        return outcomes.getLast().isReached;
     }
 
     private void write(Topology topology) throws IOException {

@@ -2,6 +2,7 @@ package io.sierra.cluster.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.QuorumState;
 import io.sierra.cluster.status.ClusterStatus;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ final class LeaderWaitLoggerTest {
                         3,
                         3,
                         Map.of(),
+                        CellLayout.UNKNOWN,
                         members,
                         Set.of(),
                         /* missing= */ List.of(2),

@@ -2,6 +2,7 @@ package io.sierra.cluster.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.status.ClusterStatus;
@@ -55,6 +56,7 @@ final class MembershipSnapshotTest {
                         members.size(),
                         replicationFactor,
                         /* zones= */ Map.of(),
+                        CellLayout.UNKNOWN,
                         members,
                         Set.of(),
                         List.of(),

@@ -176,10 +176,11 @@ final class StorageFeatureActivatorTest {
         assertThat(membership.knowledge().needed()).contains(FormatFeatures.COMPRESSED);
     }
 
-    /** A new feature must wait until all nodes have confirmed a new protocol version. */
+    /** A new feature must wait until all nodes support it, as cells do in {@link CellPolicy}. */
     @Test
-    void knownFeatures_areThoseOfTheOldestReleaseThatCanJoin() {
+    void knownFeatures_exceptCells_areThoseOfTheOldestReleaseThatCanJoin() {
         assertThat(FormatFeatures.KNOWN)
+                .filteredOn(feature -> !feature.equals(FormatFeatures.CELLS))
                 .containsExactlyInAnyOrder(
                         "replicas",
                         "tags",

@@ -34,7 +34,7 @@ final class TopologyAgreementTest {
                             new Wanted(6, 3),
                             false);
             return new TestNode(
-                    membership, new TopologyAgreement(membership, device, zone), device);
+                    membership, new TopologyAgreement(membership, device, zone, _ -> {}), device);
         }
 
         Handshake hello() {
@@ -58,7 +58,7 @@ final class TopologyAgreementTest {
 
         Future<Boolean> remove(int node) throws IOException {
             agreement.apply(agreement.planRemoval(node, 2, VOTERS, _ -> true));
-            return agreement.outcomeOfRemoval(node);
+            return agreement.outcomeOf(step -> !step.zones().containsKey(node));
         }
 
         void update() {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
@@ -55,7 +56,12 @@ final class SimulatedMembership {
                         ResizeRequest.NONE,
                         wanted,
                         isEmpty);
-        this.topology = new TopologyAgreement(membership, device, zone);
+        this.topology =
+                new TopologyAgreement(
+                        membership,
+                        device,
+                        zone,
+                        feature -> membership.onFeatures(Set.of(feature)));
         apply(ResizeRequest.read(device, identity));
         if (identity.isFounding()) {
             replicas.bootstrap(serveFrom());
@@ -118,6 +124,10 @@ final class SimulatedMembership {
 
     void remove(int node, List<List<Integer>> voters) throws IOException {
         topology.apply(topology.planRemoval(node, wanted.replicationFactor(), voters, _ -> true));
+    }
+
+    void moveIntoCells() throws IOException {
+        topology.apply(topology.planCells());
     }
 
     void resize(int nodeCount) throws IOException {

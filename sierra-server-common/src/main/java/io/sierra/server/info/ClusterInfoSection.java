@@ -1,6 +1,7 @@
 package io.sierra.server.info;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.CellLayout;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Conflict;
@@ -35,6 +36,12 @@ public final class ClusterInfoSection {
 
     private static final String PARTITION = "cluster_partition_";
     private static final String CONFLICT = "cluster_conflict_";
+
+    /** The INFO field with the nodes of each cell, such as {@code 0+1+2,3+4+5}. */
+    public static final String CELLS = "cluster_cells";
+
+    /** The INFO field that says why a cluster has no cells. */
+    public static final String SCATTERED_REASON = "cluster_scattered_reason";
 
     /** Separates node indexes, because a comma already separates fields. */
     private static final String INDEX_SEPARATOR = "+";
@@ -115,6 +122,7 @@ public final class ClusterInfoSection {
         out.field(
                 ZoneFailureTolerance.FIELD,
                 ZoneFailureTolerance.of(status, zones, health.nodesUp()));
+        cells(out, topology == null ? CellLayout.UNKNOWN : topology.cells());
         warnings(out, duplicates);
         problems.writeFields(out::field);
         ReplicaCopyStatus.of(node, status).ifPresent(copy -> copy.writeFields(out::field));
@@ -132,6 +140,31 @@ public final class ClusterInfoSection {
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
         ReplicaInventoryFields.write(node.availability().inventory(), out::field);
+    }
+
+    private static void cells(InfoWriter out, CellLayout layout) {
+        out.field(CELLS, formatCells(layout.cells()));
+        if (!layout.whyScattered().isEmpty()) {
+            out.field(SCATTERED_REASON, layout.whyScattered());
+        }
+    }
+
+    /** Returns cells in the format of the field {@value #CELLS}. */
+    public static String formatCells(List<List<Integer>> cells) {
+        return cells.stream().map(ClusterInfoSection::indexes).collect(Collectors.joining(","));
+    }
+
+    /** Parses the output of {@link #formatCells}. */
+    public static List<List<Integer>> parseCells(String text) {
+        return text.isEmpty()
+                ? List.of()
+                : Stream.of(text.split(",", -1)).map(ClusterInfoSection::parseIndexes).toList();
+    }
+
+    private static List<Integer> parseIndexes(String text) {
+        return text.isEmpty()
+                ? List.of()
+                : Stream.of(text.split("\\+", -1)).map(Integer::valueOf).toList();
     }
 
     private void warnings(InfoWriter out, List<DuplicateNodeProcess> duplicates) {
@@ -337,9 +370,7 @@ public final class ClusterInfoSection {
         }
 
         List<Integer> indexes(String name) {
-            return text(name).isEmpty()
-                    ? List.of()
-                    : Stream.of(text(name).split("\\+", -1)).map(Integer::valueOf).toList();
+            return parseIndexes(text(name));
         }
     }
 }

@@ -62,6 +62,7 @@ final class ClusterInfoSectionTest {
                         "cluster_partitions_restless:0",
                         "cluster_restart:wait, partition 2 has no leader",
                         "cluster_survives_zone_loss:no, node.zone is not set",
+                        "cluster_cells:",
                         "cluster_node_0:state=up,up_since_millis=1767323045678,"
                                 + "address=127.0.0.1:17090,client_address=127.0.0.1:9090,"
                                 + "version=1.2.3,usable_bytes=120500000000,"

@@ -26,7 +26,7 @@ final class CommandLinePageTest {
                 `sierradb` without a subcommand runs the server. The subcommands are administration tools.
                 Every command accepts `--help` (`-h`) and `--version` (`-V`). In a clone of the repository, run `bin/sierradb`.
 
-                `import`, `export`, `cluster status`, `cluster resize`, `cluster recover-partitions` and `cluster remove` need a running server. `repair`, `reindex` and `cluster recover` need a stopped server.
+                `import`, `export`, `cluster status`, `cluster resize`, `cluster rebalance`, `cluster recover-partitions` and `cluster remove` need a running server. `repair`, `reindex` and `cluster recover` need a stopped server.
                 Every command that takes `--dir` also accepts the server's configuration and [flags](#sierradb), and ignores the network and cluster settings.
                 Such a command needs `--node-index` only if the `[[nodes]]` entries differ in `dir`, cold storage or `segment.codec`.
                 Commands print results to standard output and errors to standard error. They show progress only on a terminal, except for `restore`.

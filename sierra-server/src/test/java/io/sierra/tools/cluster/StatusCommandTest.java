@@ -501,6 +501,7 @@ final class StatusCommandTest {
                         "conflictsByNode",
                         "nodesByZone",
                         "survivesZoneLoss",
+                        "cells",
                         "restore",
                         "restart",
                         "restartReason");

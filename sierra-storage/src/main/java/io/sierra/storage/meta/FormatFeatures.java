@@ -40,9 +40,12 @@ public final class FormatFeatures {
     /** The store may contain compressed segments. */
     public static final String COMPRESSED = "compressed";
 
+    /** The store's cluster has placed replicas in cells, where older releases do not find them. */
+    public static final String CELLS = "cells";
+
     /** The features that this release supports. */
     public static final Set<String> KNOWN =
-            Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS, EXPIRED, COMPRESSED);
+            Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS, EXPIRED, COMPRESSED, CELLS);
 
     /** The features that format version 2, which has no feature list, can express. */
     public static final Set<String> UNLISTED = Set.of(REPLICAS);

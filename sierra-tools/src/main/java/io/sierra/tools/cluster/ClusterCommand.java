@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             StatusCommand.class,
             ClusterResizeCommand.class,
             RemoveCommand.class,
+            RebalanceCommand.class,
             RecoverPartitionsCommand.class
         },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},

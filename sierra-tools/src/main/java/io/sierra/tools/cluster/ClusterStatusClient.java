@@ -49,6 +49,7 @@ final class ClusterStatusClient {
 
     private final RemoteServer seed;
     private final Map<Integer, ZoneReport> zones = new TreeMap<>();
+    private final Map<Integer, CellReport> cells = new TreeMap<>();
     private final Map<Integer, String> warnings = new TreeMap<>();
     private final Map<Integer, QuorumReport> quorums = new TreeMap<>();
     private final Map<Integer, ReplicaProblems> problems = new TreeMap<>();
@@ -169,6 +170,11 @@ final class ClusterStatusClient {
         return Objects.requireNonNull(zones.get(status.nodeIndex()));
     }
 
+    /** Returns the cells as of the last response of the node that reported {@code status}. */
+    CellReport cellsOf(ClusterStatus status) {
+        return Objects.requireNonNull(cells.get(status.nodeIndex()));
+    }
+
     /** Returns the cold storage usage by node, as of each node's last response. */
     Map<Integer, ColdStorageUsage> archives() {
         return archives;
@@ -236,6 +242,7 @@ final class ClusterStatusClient {
         problems.put(node, ReplicaProblems.parse(info));
         inventories.put(node, ReplicaInventoryFields.parse(info));
         zones.put(node, ZoneReport.parse(info));
+        cells.put(node, CellReport.parse(info));
         quorums.put(node, QuorumReport.parse(status, info));
         setMembership(seeDuplicates, node, info.contains("\ncluster_duplicate_nodes:"));
         Matcher warning = WARNING.matcher(info);

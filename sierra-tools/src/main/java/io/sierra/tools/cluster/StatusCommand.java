@@ -173,6 +173,7 @@ final class StatusCommand extends AbstractRemoteCommand {
                         out());
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
+        client.cellsOf(statuses.getFirst()).print(out());
         printRestoreStates(restoreStates, statuses.getFirst());
         client.clockJumps()
                 .forEach((node, millis) ->
@@ -359,6 +360,11 @@ final class StatusCommand extends AbstractRemoteCommand {
         ZoneReport zones = client.zonesOf(statuses.getFirst());
         report.set("nodesByZone", mapper.valueToTree(zones.nodesByZone()));
         report.put("survivesZoneLoss", zones.verdict());
+        CellReport cells = client.cellsOf(statuses.getFirst());
+        report.set("cells", mapper.valueToTree(cells.cells()));
+        if (!cells.whyScattered().isEmpty()) {
+            report.put("scatteredReason", cells.whyScattered());
+        }
         if (!client.warnings().isEmpty()) {
             report.set("warningByNode", mapper.valueToTree(client.warnings()));
         }

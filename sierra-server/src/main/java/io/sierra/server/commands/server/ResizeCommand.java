@@ -4,6 +4,7 @@ import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.server.info.ZoneFailureTolerance;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
@@ -11,41 +12,63 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** {@code ERESIZE <nodes | REMOVE index> [DRYRUN]}: changes the nodes of the cluster. */
+/**
+ * {@code ERESIZE <nodes | REMOVE index | CELLS> [DRYRUN]}: changes the nodes of the cluster, or
+ * divides them into cells.
+ */
 final class ResizeCommand extends EventLoopCommand {
-    private static final int PLAN_FIELDS = 5;
+    private static final int PLAN_FIELDS = 6;
+
+    private sealed interface Change {
+        record Resize(int nodeCount) implements Change {}
+
+        record Removal(int node) implements Change {}
+
+        record Cells() implements Change {}
+    }
 
     @Override
     protected void answer(Arguments request, CommandDispatcher client) {
-        boolean isRemoval = request.is(1, "REMOVE");
-        int position = isRemoval ? 2 : 1;
-        if (position >= request.count() || !request.text(position).matches("\\d{1,9}")) {
+        Change change = changeIn(request);
+        int end = change instanceof Change.Removal ? 3 : 2;
+        boolean isDryRun = request.count() > end;
+        if (isDryRun && (request.count() > end + 1 || !request.is(end, "DRYRUN"))) {
             throw new RefusedException(
-                    isRemoval
-                            ? "ERR the node index must be an integer, 0 or more"
-                            : "ERR the number of nodes must be a positive integer");
+                    "ERR syntax error: only DRYRUN may follow "
+                            + (change instanceof Change.Cells ? "CELLS" : "the number"));
         }
-        int number = Integer.parseInt(request.text(position));
-        boolean isDryRun = request.count() > position + 1;
-        if (isDryRun && (request.count() > position + 2 || !request.is(position + 1, "DRYRUN"))) {
-            throw new RefusedException("ERR syntax error: only DRYRUN may follow the number");
+        client.async().beginBlocking(() -> run(change, isDryRun, client));
+    }
+
+    private static Change changeIn(Arguments request) {
+        if (request.is(1, "CELLS")) {
+            return new Change.Cells();
         }
-        client.async().beginBlocking(() -> run(isRemoval, number, isDryRun, client));
+        if (request.is(1, "REMOVE")) {
+            return new Change.Removal(
+                    numberAt(request, 2, "ERR the node index must be an integer, 0 or more"));
+        }
+        return new Change.Resize(
+                numberAt(request, 1, "ERR the number of nodes must be a positive integer"));
+    }
+
+    private static int numberAt(Arguments request, int position, String error) {
+        if (position >= request.count() || !request.text(position).matches("\\d{1,9}")) {
+            throw new RefusedException(error);
+        }
+        return Integer.parseInt(request.text(position));
     }
 
     /** Persists or plans the change, which blocks. */
-    private static Runnable run(
-            boolean isRemoval, int number, boolean isDryRun, CommandDispatcher client) {
+    private static Runnable run(Change change, boolean isDryRun, CommandDispatcher client) {
         try {
             if (isDryRun) {
-                TopologyAdmin admin = adminOf(client);
-                return describe(
-                        isRemoval ? admin.planRemoval(number) : admin.planResize(number), client);
+                return describe(plan(change, adminOf(client)), client);
             }
-            if (isRemoval) {
-                adminOf(client).remove(number);
-            } else {
-                client.node().resize(number);
+            switch (change) {
+                case Change.Resize(int nodeCount) -> client.node().resize(nodeCount);
+                case Change.Removal(int node) -> adminOf(client).remove(node);
+                case Change.Cells _ -> adminOf(client).moveIntoCells();
             }
             return client::replyOk;
         } catch (IllegalArgumentException e) {
@@ -53,6 +76,14 @@ final class ResizeCommand extends EventLoopCommand {
         } catch (IOException | RuntimeException e) {
             return () -> client.connection().replyError("TRYAGAIN " + e.getMessage());
         }
+    }
+
+    private static TopologyAdmin.Plan plan(Change change, TopologyAdmin admin) throws IOException {
+        return switch (change) {
+            case Change.Resize(int nodeCount) -> admin.planResize(nodeCount);
+            case Change.Removal(int node) -> admin.planRemoval(node);
+            case Change.Cells _ -> admin.planCells();
+        };
     }
 
     private static TopologyAdmin adminOf(CommandDispatcher client) {
@@ -91,6 +122,8 @@ final class ResizeCommand extends EventLoopCommand {
             out.integer(plan.step().replicationFactor());
             out.bulk("survives_zone_loss");
             out.bulk(ZoneFailureTolerance.of(plan.step()));
+            out.bulk("cells");
+            out.bulk(ClusterInfoSection.formatCells(plan.step().effectiveCells()));
         };
     }
 }
