@@ -150,6 +150,7 @@ nav:
           - repository/deploy/kubernetes/README.md
           - operate/cluster.md
           - operate/cluster-changes.md
+          - operate/cluster-cells.md
           - operate/upgrade.md
       - Security:
           - operate/security.md

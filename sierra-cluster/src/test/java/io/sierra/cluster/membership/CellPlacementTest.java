@@ -248,6 +248,6 @@ final class CellPlacementTest {
         moved.addAll(history(plain(9), "abcabcabcab", "a-cabcabc"));
 
         assertThat(List.of(table(256, history(plain(10))), table(256, moved)).toString().hashCode())
-                .isEqualTo(0);
+                .isEqualTo(-451_583_892);
     }
 }

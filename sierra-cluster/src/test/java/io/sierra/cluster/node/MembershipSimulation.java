@@ -31,6 +31,8 @@ public final class MembershipSimulation {
     /** Exceeds the failure timeout, the grace periods of the status, and an election. */
     private static final long SETTLE = 12 * SECOND;
 
+    private static final int MAX_NODES = 12;
+
     private static final int MAIN = 0;
     private static final int APART = 1;
 
@@ -54,6 +56,9 @@ public final class MembershipSimulation {
 
     private void run() throws IOException {
         int nodeCount = site.random().nextInt(3, 7);
+        if (nodeCount == 6) {
+            nodeCount = site.random().nextInt(6, MAX_NODES + 1); // these clusters have cells
+        }
         List<SimulatedMachine> foreign = isOneIn(2) ? formCluster(nodeCount, APART) : List.of();
         if (!foreign.isEmpty() && isOneIn(3)) {
             growBesideLeftover(nodeCount, foreign);

@@ -215,6 +215,10 @@ final class SimulatedClusterNode {
         return ((ClusterAdmin) writers.topology()).beginRemoval(node);
     }
 
+    Future<Boolean> moveIntoCells() throws IOException {
+        return ((ClusterAdmin) writers.topology()).beginMoveIntoCells();
+    }
+
     /** Appends an event as a client would. The result is complete after the append timeout. */
     Future<AppendResult> append(int partitionId) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();

@@ -41,7 +41,7 @@ final class ClusterStoreSimulation {
     /** Simulations with a seed below this value do not trim any events. */
     static final long FIRST_SEED_WITH_TRIMS = 10_000;
 
-    /** Even seeds from this value on use up to nine nodes, zones and removals. */
+    /** Even seeds from this value on use up to twelve nodes, zones, cells and removals. */
     static final long FIRST_SEED_WITH_ZONES = 20_000;
 
     /** From this value on, every third seed ends with accepted losses. */
@@ -466,7 +466,7 @@ final class ClusterStoreSimulation {
         return zones == 0 ? "" : "zone-" + (node % zones);
     }
 
-    /** Adopts zones, removes a running or dead node, and resizes, each amid faults. */
+    /** Adopts zones, removes a running or dead node, resizes, and adopts cells, each amid faults. */
     private void changeTopology() throws IOException {
         hasLostDisk = true; // a dead node and a lost disk together exceed the guarantees
         awaitMoves();
@@ -503,6 +503,39 @@ final class ClusterStoreSimulation {
         servers.forEach(server -> server.startLater(DiskFault.NONE));
         moveAmidFaults();
         loseEachZone();
+        moveIntoCells();
+    }
+
+    private void moveIntoCells() {
+        await("the cluster accepts or rules out cells", this::requestCells);
+        moveAmidFaults();
+        Topology topology = firstMember().state().topology();
+        if (topology.exists() && topology.steps().getLast().hasCells()) {
+            List<List<Integer>> cells = topology.steps().getLast().cells();
+            for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+                List<Integer> replicas = placement.replicasOf(id);
+                if (cells.stream().noneMatch(cell -> cell.containsAll(replicas))) {
+                    throw violation("partition %d is on %s, in none of %s", id, replicas, cells);
+                }
+            }
+            loseEachZone();
+        }
+    }
+
+    /** Returns why the request must be repeated, or null. */
+    private @Nullable String requestCells() {
+        try {
+            world.note("-- cells from %s", firstMember().state().topology());
+            firstMember().moveIntoCells();
+        } catch (IOException e) {
+            return e.getMessage();
+        } catch (IllegalArgumentException e) {
+            if (zones == 0) {
+                throw e;
+            }
+            world.note("-- %s", e.getMessage());
+        }
+        return null;
     }
 
     private SimulatedMembership firstMember() {

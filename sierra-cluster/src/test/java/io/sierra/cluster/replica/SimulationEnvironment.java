@@ -32,7 +32,7 @@ record SimulationEnvironment(
         VirtualTimeScheduler time,
         RandomGenerator random,
         SimulationTrace trace) {
-    static final int MAX_NODES = 9;
+    static final int MAX_NODES = 12;
     static final long MICRO = 1_000;
     static final long MILLI = 1_000 * MICRO;
 
@@ -93,7 +93,7 @@ record SimulationEnvironment(
                 trace);
     }
 
-    /** Returns this configuration with other cluster sizes, of up to nine nodes. */
+    /** Returns this configuration with other cluster sizes, of up to twelve nodes. */
     SimulationEnvironment scaledOut() {
         int replicas = isOneIn(4) ? 5 : 3;
         List<Wanted> larger =

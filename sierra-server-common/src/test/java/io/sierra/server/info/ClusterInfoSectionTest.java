@@ -44,7 +44,7 @@ final class ClusterInfoSectionTest {
         cluster.down = Set.of(2);
 
         assertThat(section().lines())
-                .hasSize(1 + 16 + 3 + 6)
+                .hasSize(1 + 17 + 3 + 6)
                 .startsWith(
                         "# Cluster",
                         "cluster_enabled:0",
