@@ -11,11 +11,14 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -27,7 +30,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientClusterTest {
     private static final int NODES = 3;
     private static final int STREAMS = 20;
+    private static final int PIPELINE_DEPTH = 200;
+    private static final Pattern APPENDS = Pattern.compile("cmdstat_em?append");
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final OrderFixture.Event PLACED =
             new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
@@ -95,6 +103,94 @@ class ClientClusterTest {
                 appendOneByOne(orders, version, version + 5); // retries may be reordered
                 cluster.start(1);
                 appendOneByOne(orders, version + 5, version + 50);
+            }
+        }
+    }
+
+    /** Pipelines appends to several streams of one partition until {@code isDone} is set. */
+    private static List<CompletableFuture<Appended>> appendContinuously(
+            TypedEvents<OrderFixture.Event> orders, Semaphore completed, AtomicBoolean isDone) {
+        List<CompletableFuture<Appended>> answers = new ArrayList<>();
+        for (int i = 0; !isDone.get(); i++) {
+            if (i >= PIPELINE_DEPTH) {
+                answers.get(i - PIPELINE_DEPTH).join();
+                completed.release();
+            }
+            String stream = "order-" + i % STREAMS + ":{shop}";
+            answers.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(PLACED)));
+        }
+        return answers;
+    }
+
+    private static int leaderOf(RealCluster cluster, int reporter, int partition) {
+        return Objects.requireNonNull(cluster.node(reporter).clusterStatus())
+                .partitions()
+                .get(partition)
+                .leader();
+    }
+
+    private static void awaitProgress(Semaphore completed, CompletableFuture<?> writer)
+            throws InterruptedException {
+        completed.drainPermits();
+        RealCluster.await(
+                "appends complete",
+                () -> completed.availablePermits() > 3 * PIPELINE_DEPTH || writer.isDone());
+    }
+
+    @Test
+    void pipelinedAppends_keepTheirOrder_whenTheLeaderChanges() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, NODES, NODES)) {
+            int firstPort = TestPorts.forNodes(NODES);
+            cluster.clientPort = node -> firstPort + node;
+            cluster.advertised = node -> "127.0.0.1:" + (firstPort + node);
+            cluster.access = _ -> new AccessControlOptions("secret", null, null, true);
+            cluster.startAll();
+            int partition =
+                    AppendRequest.keyOf("order-0:{shop}").hash()
+                            % cluster.store.partitioning().partitionCount();
+            int leader = leaderOf(cluster, 0, partition);
+            int follower = (leader + 1) % NODES;
+            try (SierraClient client =
+                            SierraClient.builder()
+                                    .nodes(cluster.address(follower))
+                                    .login("default", "secret")
+                                    .timeout(Duration.ofMinutes(1))
+                                    .connect();
+                    RespClient operator = cluster.connect(leader)) {
+                operator.call("AUTH", "secret");
+                Semaphore completed = new Semaphore(0);
+                AtomicBoolean isDone = new AtomicBoolean();
+                CompletableFuture<List<CompletableFuture<Appended>>> writer =
+                        CompletableFuture.supplyAsync(
+                                () ->
+                                        appendContinuously(
+                                                client.store(OrderFixture.TYPES),
+                                                completed,
+                                                isDone),
+                                task -> new Thread(task).start());
+                try {
+                    RealCluster.awaitValue(
+                            "whether continuous appends have moved to the discovered leader",
+                            () -> APPENDS.matcher(operator.call("INFO", "commandstats")).find(),
+                            /* expected= */ true);
+
+                    cluster.node(leader).transferLeadership();
+                    RealCluster.await(
+                            "another node leads",
+                            () ->
+                                    !List.of(-1, leader)
+                                            .contains(leaderOf(cluster, follower, partition)));
+                    awaitProgress(completed, writer);
+
+                    cluster.stop(leaderOf(cluster, follower, partition));
+                    awaitProgress(completed, writer);
+                } finally {
+                    isDone.set(true);
+                }
+
+                assertThat(writer.join().stream().map(answer -> answer.join().lastSequence()))
+                        .isSorted()
+                        .doesNotHaveDuplicates();
             }
         }
     }

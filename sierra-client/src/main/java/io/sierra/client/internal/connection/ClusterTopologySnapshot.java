@@ -1,5 +1,6 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.resp.ExpectedNode;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
@@ -17,13 +18,13 @@ record ClusterTopologySnapshot(
     private static final Pattern LINE =
             Pattern.compile("(?m)^cluster_(this_node|node|refusal|partition)_?(\\d*):(.*)$");
 
-    /** A node. {@code process} tells it from any other server that may answer at its address. */
-    record Node(boolean isUp, String address, String process) {}
+    /** A node. {@code identity} tells it from any other server that may answer at its address. */
+    record Node(boolean isUp, String address, ExpectedNode identity) {}
 
     record Partition(int leader, List<Integer> voters) {}
 
     /** Asks a node. Returns {@link #NONE} if the user lacks the permission. */
-    static ClusterTopologySnapshot of(RespConnection connection, boolean usesTls)
+    static ClusterTopologySnapshot of(RespConnection connection, String clusterId, boolean usesTls)
             throws IOException {
         if (!(connection.call("INFO", "cluster") instanceof RespValue.Text info)) {
             return NONE;
@@ -34,15 +35,16 @@ record ClusterTopologySnapshot(
         for (Matcher line = LINE.matcher(info.toString()); line.find(); ) {
             String fields = line.group(3);
             switch (line.group(1)) {
-                case "node" ->
-                        nodes.put(
-                                Integer.valueOf(line.group(2)),
-                                new Node(
-                                        field(fields, "state").equals("up"),
-                                        addressIn(fields, usesTls),
-                                        field(fields, "address")
-                                                + "@"
-                                                + field(fields, "up_since_millis")));
+                case "node" -> {
+                    int index = Integer.parseInt(line.group(2));
+                    long upSinceMillis = Long.parseLong(field(fields, "up_since_millis"));
+                    nodes.put(
+                            index,
+                            new Node(
+                                    field(fields, "state").equals("up"),
+                                    addressIn(fields, usesTls),
+                                    new ExpectedNode(clusterId, index, upSinceMillis)));
+                }
                 // Follows the node's line. The node is fenced, or belongs to another cluster.
                 case "refusal" -> nodes.remove(Integer.valueOf(line.group(2)));
                 case "partition" ->
@@ -76,11 +78,6 @@ record ClusterTopologySnapshot(
                 .map(field -> field.substring(name.length() + 1))
                 .findFirst()
                 .orElse("");
-    }
-
-    boolean isReportedBy(String process) {
-        Node node = nodes.get(reporter);
-        return node != null && node.process.equals(process);
     }
 
     boolean isUp(int index) {

@@ -5,30 +5,23 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntSupplier;
-import java.util.stream.Collectors;
 
 /**
  * Tracks the client's appends to one partition that await a reply from one server ({@link
  * NodeConnectionPool}), and chooses the pooled connection for the next append. All in-flight
- * appends of a partition key are on the connection that the key's next append will use, which
- * preserves their order.
+ * appends are on the connection that the next append will use, which preserves their order. Only a key that is {@linkplain #leaveBehind left behind} has its own connection.
  *
- * <p>The session's lock guards {@link #add} and {@link #move}. The other methods are thread-safe.
+ * <p>The session's lock guards {@link #add}, {@link #leaveBehind} and {@link #move}. The other methods are thread-safe.
  */
 final class InFlightAppends {
     private final Queue<RemoteCall<?>> calls = new ConcurrentLinkedQueue<>();
 
-    /** By key hash: the connections of the keys that have left {@link #connection}. */
-    private final Map<Integer, Integer> moved = new HashMap<>();
+    /** By key hash: the connections of the keys that no longer follow {@link #connection}. */
+    private final Map<Integer, Integer> leftBehind = new HashMap<>();
 
     private int connection;
-
-    boolean isEmpty() {
-        return calls.isEmpty();
-    }
 
     /** Returns true if an append with this key hash awaits its reply. */
     boolean hasKey(int keyHash) {
@@ -39,37 +32,35 @@ final class InFlightAppends {
     int add(RemoteCall<?> call, IntSupplier preferred) {
         if (calls.isEmpty()) {
             connection = preferred.getAsInt();
-            moved.clear();
+            leftBehind.clear();
         }
         calls.add(call);
-        return connectionOf(call);
+        return leftBehind.getOrDefault(call.keyHash, connection);
     }
 
-    private int connectionOf(RemoteCall<?> call) {
-        return moved.getOrDefault(call.keyHash, connection);
+    /** Keeps a key on its connection when the partition moves, so that other keys can overtake it. */
+    void leaveBehind(int keyHash) {
+        leftBehind.putIfAbsent(keyHash, connection);
     }
 
     /**
-     * Assigns the keys that wait behind a slow call to another connection. A key moves again only
-     * for a new append, because a key that is itself slow would otherwise block every connection.
+     * Assigns the partition to another connection if it uses a blocked one. It moves again only for
+     * a new append, because a partition that is itself slow would otherwise block every connection.
      *
      * @return the appends to resend, in order
      */
-    List<RemoteCall<?>> move(int from, int to, RemoteCall<?> slow) {
+    List<RemoteCall<?>> move(int from, int to) {
         calls.removeIf(call -> call.result.isDone());
-        if (calls.isEmpty()) {
+        if (calls.isEmpty() || connection != from) {
             return List.of();
         }
-        Set<Integer> keys =
-                calls.stream()
-                        .filter(call ->
-                                !call.hasBypassed
-                                        && call.keyHash != slow.keyHash
-                                        && connectionOf(call) == from)
-                        .map(call -> call.keyHash)
-                        .collect(Collectors.toSet());
-        keys.forEach(key -> moved.put(key, to));
-        return calls.stream().filter(call -> keys.contains(call.keyHash)).toList();
+        List<RemoteCall<?>> moving =
+                calls.stream().filter(call -> !leftBehind.containsKey(call.keyHash)).toList();
+        if (moving.stream().allMatch(call -> call.hasBypassed)) {
+            return List.of();
+        }
+        connection = to;
+        return moving;
     }
 
     void onRejected(RemoteCall<?> call) {

@@ -4,12 +4,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
-import java.util.concurrent.atomic.AtomicReferenceArray;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Routes appends to partition leaders and reads to replicas, which saves the cluster a round trip.
- * This is only an optimization, because any node accepts any call.
+ * Routes appends and reads to partition leaders, which saves the cluster a round trip. This is only
+ * an optimization, because any node accepts any call.
  *
  * <p>Caller threads read and update the hints directly, which avoids a thread hand-over.
  */
@@ -22,42 +20,30 @@ final class LeaderRouter {
     /** The leader's node index, by partition. */
     private final AtomicIntegerArray leaders;
 
-    /** The session that received the last append, by partition. */
-    private final AtomicReferenceArray<@Nullable NodeConnectionPool> lastUsed;
-
     private final Map<NodeAddress, NodeConnectionPool> sessions = new ConcurrentHashMap<>();
 
     LeaderRouter(NodeDiscovery discovery, RetryingCommandSender dispatcher, int partitions) {
         this.discovery = discovery;
         this.dispatcher = dispatcher;
         this.leaders = new AtomicIntegerArray(partitions);
-        this.lastUsed = new AtomicReferenceArray<>(partitions);
         for (int id = 0; id < partitions; id++) {
             leaders.set(id, UNKNOWN);
         }
     }
 
     /**
-     * Chooses the session for an append. While earlier appends to the partition are in flight,
-     * their session is reused to preserve the order.
+     * Chooses the session of a partition's leader.
      *
-     * @param keyHash the hash of the append's partition key
+     * @param scope the partition's id, or the hash of a partition key
      * @param current the session to use if the leader is unknown or unreachable
      */
-    NodeConnectionPool choose(int keyHash, NodeConnectionPool current) {
-        int partition = keyHash % leaders.length();
-        NodeConnectionPool last = lastUsed.get(partition);
-        if (last != null && last.hasAppendsInFlight(keyHash)) {
-            return last;
-        }
-        NodeConnectionPool chosen = sessionOf(leaders.get(partition), current);
-        lastUsed.lazySet(partition, chosen);
-        return chosen;
+    NodeConnectionPool chooseLeader(int scope, NodeConnectionPool current) {
+        return sessionOf(leaders.get(scope % leaders.length()), current);
     }
 
     /** Chooses the current session if it has a replica, and else the leader. */
-    NodeConnectionPool chooseForRead(RemoteCall<?> call, NodeConnectionPool current) {
-        int partition = call.scope % leaders.length();
+    NodeConnectionPool chooseReplica(int scope, NodeConnectionPool current) {
+        int partition = scope % leaders.length();
         List<Integer> voters = discovery.map().votersOf(partition);
         boolean isReplica =
                 voters.isEmpty()
@@ -82,11 +68,14 @@ final class LeaderRouter {
         return known;
     }
 
-    void onLeader(int keyHash, int leader) {
-        int partition = keyHash % leaders.length();
-        if (leader != UNKNOWN && leaders.get(partition) != leader) {
-            leaders.set(partition, leader);
+    /** Records a partition's leader, and returns true if that is news. */
+    boolean onLeader(int scope, int leader) {
+        int partition = scope % leaders.length();
+        if (leader == UNKNOWN || leaders.get(partition) == leader) {
+            return false;
         }
+        leaders.set(partition, leader);
+        return true;
     }
 
     /** Stops using a session, but keeps its node as the leader for a new session. */
@@ -97,16 +86,21 @@ final class LeaderRouter {
     /** Stops using a failed session, and forgets which partitions its node leads. */
     void forget(NodeConnectionPool session) {
         if (sessions.remove(session.node, session)) {
-            for (int id = 0; id < leaders.length(); id++) {
-                int leader = leaders.get(id);
-                if (session.node.equals(discovery.addressOf(leader))) {
-                    leaders.compareAndSet(id, leader, UNKNOWN);
-                }
+            forgetLeader(session.node);
+        }
+    }
+
+    /** Forgets which partitions a node leads. */
+    void forgetLeader(NodeAddress node) {
+        for (int id = 0; id < leaders.length(); id++) {
+            int leader = leaders.get(id);
+            if (node.equals(discovery.addressOf(leader))) {
+                leaders.compareAndSet(id, leader, UNKNOWN);
             }
         }
     }
 
-    /** Returns true if appends may be routed to this session. */
+    /** Returns true if calls may be routed to this session. */
     boolean uses(NodeConnectionPool session) {
         return sessions.get(session.node) == session;
     }

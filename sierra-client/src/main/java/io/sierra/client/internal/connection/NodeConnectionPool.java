@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Trims that may wait for consumer groups use up to eight further connections.
  */
-final class NodeConnectionPool {
+final class NodeConnectionPool implements AppendQueue.Destination {
     private static final int APPEND_CONNECTIONS = 4;
     private static final int WAITING_CONNECTIONS = 8;
     private static final long OVERDUE_NANOS = 100_000_000;
@@ -33,6 +33,9 @@ final class NodeConnectionPool {
 
     /** True once the connections went silent and get no new calls. Written by the timer thread. */
     @Published private volatile boolean isAbandoned;
+
+    /** True if the newest connection has reached a single server. Written by its reader thread. */
+    @Published private volatile boolean isSingleServer;
 
     /** Completes with the reason for closing, which closes all connections. */
     private final CompletableFuture<IOException> end = new CompletableFuture<>();
@@ -54,8 +57,8 @@ final class NodeConnectionPool {
         this.appendsInFlight = Stream.generate(InFlightAppends::new).limit(partitions).toList();
     }
 
-    /** Sends a call, waiting up to the timeout for space in the connection's send buffer. */
-    void send(RemoteCall<?> call, long timeoutNanos) {
+    @Override
+    public void send(RemoteCall<?> call, long timeoutNanos) {
         PipelinedConnection chosen = choose(call);
         if (chosen == null) {
             onLost(
@@ -69,9 +72,13 @@ final class NodeConnectionPool {
         }
     }
 
-    /** Returns true if the session is usable and has appends in flight for the key's partition. */
-    boolean hasAppendsInFlight(int keyHash) {
-        return !isClosed() && !isAbandoned && !appendsOf(keyHash).isEmpty();
+    @Override
+    public boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    void abandon() {
+        isAbandoned = true;
     }
 
     boolean isClosed() {
@@ -160,7 +167,13 @@ final class NodeConnectionPool {
             return;
         }
         for (InFlightAppends partition : appendsInFlight) {
-            for (RemoteCall<?> call : partition.move(blocked, other, slow)) {
+            if (partition == appendsOf(slow.keyHash)) {
+                if (!isSingleServer) {
+                    continue; // a partition keeps its order through an election
+                }
+                partition.leaveBehind(slow.keyHash);
+            }
+            for (RemoteCall<?> call : partition.move(blocked, other)) {
                 call.hasBypassed = true;
                 call.mayHaveExecuted = true; // if one copy is rejected, the other may still succeed
                 pipeline(other).send(call, /* timeoutNanos= */ 0);
@@ -168,13 +181,9 @@ final class NodeConnectionPool {
         }
     }
 
-    /** If a connection appears to have been dropped, abandons the session and returns true. */
-    boolean abandonIfSilent() {
-        boolean isSilent = pipelines.stream().anyMatch(PipelinedConnection::isSilent);
-        if (isSilent) {
-            isAbandoned = true;
-        }
-        return isSilent;
+    /** Returns true if a connection appears to have been dropped. */
+    boolean isSilent() {
+        return pipelines.stream().anyMatch(PipelinedConnection::isSilent);
     }
 
     List<RemoteCall<?>> takeResendable() {
@@ -223,13 +232,15 @@ final class NodeConnectionPool {
 
     /** Opens a socket connection. Called by the reader thread of a new connection. */
     OpenedConnection open() throws IOException {
-        return dispatcher.open(node);
+        OpenedConnection opened = dispatcher.open(node);
+        isSingleServer = opened.index() < 0;
+        return opened;
     }
 
     void onReply(RemoteCall<?> call) {
         if (call.isAppend()) {
             appendsOf(call.keyHash).onReply();
-            dispatcher.onLeader(call.keyHash, call.leader);
+            dispatcher.onAppendReply(call);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.resp.ExpectedNode;
 import io.sierra.client.resp.MinimumServerVersion;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
@@ -25,14 +26,15 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens connections to nodes and authenticates.
+ * Opens connections to nodes and authenticates. At an address that the application has not listed,
+ * the node must prove its identity first.
  *
  * @param tls null for plain text
  * @param user null to skip authentication
  * @param name the client name shown to operators; may be empty
  * @param lastUsed the IP address that last worked, by host name
  * @param discovers false to use only the listed addresses
- * @param processes the server process that must answer at each discovered address
+ * @param discovered the server process that must answer at each discovered address
  * @param members decides which nodes belong to the client's cluster
  * @param readModes decides how each connection reads
  */
@@ -44,7 +46,7 @@ public record NodeConnector(
         UnreachableNodeTracker unreachable,
         Map<String, InetAddress> lastUsed,
         boolean discovers,
-        Map<NodeAddress, String> processes,
+        Map<NodeAddress, ExpectedNode> discovered,
         ClusterIdVerifier members,
         ReadMode.Selector readModes) {
     static final int TIMEOUT_MILLIS = 3_000;
@@ -56,12 +58,18 @@ public record NodeConnector(
     private static final Set<String> PERMANENT =
             Set.of("WRONGPASS", "NOAUTH", "NOPERM", "DENIED", "NOPROTO");
 
-    /** An authenticated connection. {@code index} is the node's index, or -1 if not reported. */
+    /**
+     * An authenticated connection.
+     *
+     * @param index the node's index, or -1 if not reported
+     * @param clusterId empty unless the node is an active member of a cluster
+     */
     public record OpenedConnection(
             RespConnection connection,
             Socket socket,
             int partitions,
             int index,
+            String clusterId,
             ReadMode readMode) {}
 
     /** Thrown if the handshake fails permanently, as for a wrong password or a too old node. */
@@ -155,6 +163,9 @@ public record NodeConnector(
             socket.connect(new InetSocketAddress(address, node.port()), timeoutMillis);
             Socket secured =
                     tls == null ? socket : TlsSockets.begin(tls, socket, node.host(), "tls(…)");
+            if (!members.isListed(node)) {
+                expectedAt(node).verify(secured);
+            }
             RespConnection connection = new RespConnection(socket, secured);
             RespValue hello = hello(connection);
             int partitions = partitionsOf(hello);
@@ -162,18 +173,12 @@ public record NodeConnector(
             if (tooOld.isPresent()) {
                 throw new LoginRejectedException(tooOld.get().message());
             }
-            if (!members.isListed(node)
-                    && !ClusterTopologySnapshot.of(connection, tls != null)
-                            .isReportedBy(processes.getOrDefault(node, ""))) {
-                throw new IOException("the node has restarted, or another server has its address");
-            }
             int index = indexOf(hello);
-            ReportedClusterIdentity cluster =
-                    ReportedClusterIdentity.of(index, textOf(hello, "cluster_id"));
-            members.admit(node, cluster, socket);
+            String clusterId = textOf(hello, "cluster_id");
+            members.admit(node, ReportedClusterIdentity.of(index, clusterId), socket);
             ReadMode readMode = readModes.select(connection, hello.asDictionary());
             socket.setSoTimeout(0);
-            return new OpenedConnection(connection, socket, partitions, index, readMode);
+            return new OpenedConnection(connection, socket, partitions, index, clusterId, readMode);
         } catch (SSLPeerUnverifiedException e) {
             socket.close();
             throw new LoginRejectedException("TLS handshake failed: " + e.getMessage());
@@ -181,6 +186,14 @@ public record NodeConnector(
             socket.close();
             throw e;
         }
+    }
+
+    private ExpectedNode expectedAt(NodeAddress address) throws IOException {
+        ExpectedNode expected = discovered.get(address);
+        if (expected == null) {
+            throw new IOException("the address is neither listed nor discovered");
+        }
+        return expected;
     }
 
     private RespValue hello(RespConnection connection) throws IOException {
@@ -209,8 +222,8 @@ public record NodeConnector(
                 : -1;
     }
 
-    private static @Nullable String textOf(RespValue hello, String field) throws IOException {
-        return Objects.toString(hello.asDictionary().entries().get(field), null);
+    private static String textOf(RespValue hello, String field) throws IOException {
+        return Objects.toString(hello.asDictionary().entries().get(field), "");
     }
 
     private static int partitionsOf(RespValue hello) throws IOException {

@@ -9,6 +9,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the nodes of a cluster in the background. An advertised address is used only after a
- * connection to it has succeeded, so no call waits for an address that is unreachable from here.
- * Thread-safe.
+ * Finds the nodes of a cluster in the background. An advertised address is used only after a node
+ * has proved its identity there, so no call waits for an address that is unreachable from here or
+ * leads to another server. Thread-safe.
  */
 final class NodeDiscovery {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -32,6 +33,9 @@ final class NodeDiscovery {
     // The addresses that have worked, by node index.
     private final Map<Integer, NodeAddress> configured = new ConcurrentHashMap<>();
     private final Map<Integer, NodeAddress> advertised = new ConcurrentHashMap<>();
+
+    /** The listed addresses at which different nodes have answered, as behind a load balancer. */
+    private final Set<NodeAddress> balanced = ConcurrentHashMap.newKeySet();
 
     /** The time from the last refresh to the next, which doubles while no connection fails. */
     private final AtomicLong intervalNanos = new AtomicLong();
@@ -65,13 +69,20 @@ final class NodeDiscovery {
         return address != null ? address : advertised.get(index);
     }
 
-    void onConnected(NodeAddress address, int index) {
-        Map<Integer, NodeAddress> known = listed.contains(address) ? configured : advertised;
-        if (index >= 0 && !address.equals(known.get(index))) {
-            known.values().remove(address); // the address may have belonged to another node
-            known.put(index, address);
-            intervalNanos.compareAndSet(0, MIN_INTERVAL_NANOS);
+    /** Records which node has answered at an address; -1 for a single server. */
+    synchronized void onConnected(NodeAddress address, int index) {
+        boolean isListed = listed.contains(address);
+        Map<Integer, NodeAddress> known = isListed ? configured : advertised;
+        if (index < 0 || address.equals(known.get(index)) || balanced.contains(address)) {
+            return;
         }
+        boolean ledToAnotherNode = known.values().remove(address);
+        if (isListed && ledToAnotherNode) {
+            balanced.add(address);
+        } else {
+            known.put(index, address);
+        }
+        intervalNanos.compareAndSet(0, MIN_INTERVAL_NANOS);
     }
 
     /** Stops routing to an address until a connection to it succeeds again. */
@@ -125,7 +136,7 @@ final class NodeDiscovery {
                                     ? usable(node.address(), listed)
                                     : null;
                     if (address != null && !listed.contains(address)) {
-                        connector.processes().put(address, node.process());
+                        connector.discovered().put(address, node.identity());
                         if (!address.equals(advertised.get(index))) {
                             probe(address);
                         }
@@ -134,8 +145,8 @@ final class NodeDiscovery {
     }
 
     /**
-     * Parses an advertised address. Returns null if it is invalid, or if it would send the password
-     * for a remote cluster to the client's own host.
+     * Parses an advertised address. Returns null if it is invalid, or if a remote cluster
+     * advertises an address of the client's own host.
      */
     static @Nullable NodeAddress usable(String advertised, List<NodeAddress> listed) {
         try {
@@ -161,9 +172,13 @@ final class NodeDiscovery {
         try {
             NodeConnector.OpenedConnection opened = connector.open(address);
             try (RespConnection connection = opened.connection()) {
+                if (opened.clusterId().isEmpty()) {
+                    return false; // without the id, no discovered node could be verified
+                }
                 opened.socket().setSoTimeout(NodeConnector.TIMEOUT_MILLIS);
                 ClusterTopologySnapshot fetched =
-                        ClusterTopologySnapshot.of(connection, connector.tls() != null);
+                        ClusterTopologySnapshot.of(
+                                connection, opened.clusterId(), connector.tls() != null);
                 if (fetched.reporter() >= 0 && !fetched.isUp(fetched.reporter())) {
                     return false; // a fenced node cannot speak for the cluster
                 }

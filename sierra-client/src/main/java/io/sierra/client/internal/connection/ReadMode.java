@@ -1,5 +1,6 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.internal.Published;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
@@ -35,21 +36,36 @@ public record ReadMode(boolean isLocal, boolean isLegacy) {
         private final boolean prefersLocal;
         private final AtomicBoolean hasWarned = new AtomicBoolean();
 
+        /** Written by the thread that opens a connection. */
+        @Published private volatile boolean isLocal;
+
         Selector(boolean prefersLocal) {
             this.prefersLocal = prefersLocal;
         }
 
+        /** Returns true if the newest connection answers queries locally. */
+        boolean isLocal() {
+            return isLocal;
+        }
+
         ReadMode select(RespConnection connection, RespValue.Dictionary hello) throws IOException {
+            ReadMode mode = negotiate(connection, hello);
+            isLocal = mode.isLocal();
+            return mode;
+        }
+
+        private ReadMode negotiate(RespConnection connection, RespValue.Dictionary hello)
+                throws IOException {
             if (!hello.entries().containsKey("node")) { // a single server is always current
                 return new ReadMode(/* isLocal= */ false, /* isLegacy= */ false);
             }
             if (!hello.entries().containsKey("reads")) {
                 return new ReadMode(/* isLocal= */ prefersLocal, /* isLegacy= */ true);
             }
-            boolean isLocal =
+            boolean readsLocally =
                     hello.text("reads").equals("local")
                             || (prefersLocal && requestLocalReads(connection));
-            return new ReadMode(isLocal, /* isLegacy= */ false);
+            return new ReadMode(/* isLocal= */ readsLocally, /* isLegacy= */ false);
         }
 
         /** Returns false if the user lacks the permission, which 0.10.0 did not ask for. */

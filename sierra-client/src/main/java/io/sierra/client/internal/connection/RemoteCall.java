@@ -88,6 +88,12 @@ public final class RemoteCall<T> {
      */
     public int leader = -1;
 
+    /** The partition of an append; {@link #ANY_PARTITION} if it started before any connection. */
+    int partition = ANY_PARTITION;
+
+    /** The place of an append in its {@link AppendQueue}. Set once, under the queue's lock. */
+    long sequence;
+
     /** The number of attempts so far. Accessed by one thread at a time. */
     int attempts;
 

@@ -1,7 +1,5 @@
 package io.sierra.client.internal.connection;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * The cluster membership that a node reports in its {@code HELLO} reply, such as a cluster id,
  * standalone, or not yet joined.
@@ -28,10 +26,10 @@ sealed interface ReportedClusterIdentity {
     }
 
     /** Interprets the fields {@code node}, or -1, and {@code cluster_id} of a HELLO reply. */
-    static ReportedClusterIdentity of(int index, @Nullable String id) {
+    static ReportedClusterIdentity of(int index, String id) {
         if (index < 0) {
             return new Standalone();
         }
-        return id == null || id.isEmpty() ? new Unjoined() : new Cluster(id);
+        return id.isEmpty() ? new Unjoined() : new Cluster(id);
     }
 }

@@ -16,6 +16,7 @@ import io.sierra.protocol.reply.ErrorReplyClassifier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,6 +83,11 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     /** Calls that are waiting for their next attempt. */
     private final Set<RemoteCall<?>> paused = ConcurrentHashMap.newKeySet();
+
+    /** The unfinished appends, by {@link RemoteCall#partition}. */
+    private final Map<Integer, AppendQueue> appends = new ConcurrentHashMap<>();
+
+    private final AtomicLong queuedAppendBytes = new AtomicLong();
 
     /** Completes when the partition count is known or the client is closed. */
     private final CompletableFuture<Void> connected = new CompletableFuture<>();
@@ -209,7 +215,17 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     /** Starts a call. The future completes on an I/O thread, which callbacks must not block. */
     public <T> CompletableFuture<T> start(RemoteCall<T> call) {
-        send(call, timeoutNanos);
+        if (isClosed()) {
+            fail(call, CLOSED);
+        } else if (call.isAppend()) {
+            int partitions = route.partitions();
+            if (partitions > 0) {
+                call.partition = call.keyHash % partitions;
+            }
+            queueOf(call).add(call, timeoutNanos);
+        } else {
+            sessionFor(call).send(call, timeoutNanos);
+        }
         return call.result;
     }
 
@@ -235,19 +251,36 @@ public final class RetryingCommandSender implements AutoCloseable {
         return result;
     }
 
-    private void send(RemoteCall<?> call, long bufferWaitNanos) {
+    /** Sends a call again, without waiting for buffer space. */
+    private void resend(RemoteCall<?> call) {
         if (isClosed()) {
             fail(call, CLOSED);
+        } else if (call.isAppend()) {
+            queueOf(call).resend(call);
         } else {
-            Route now = route;
-            NodeConnectionPool chosen =
-                    call.isAppend()
-                            ? now.leaders().choose(call.keyHash, now.current())
-                            : call.scope >= 0
-                                    ? now.leaders().chooseForRead(call, now.current())
-                                    : now.current();
-            chosen.send(call, bufferWaitNanos);
+            sessionFor(call).send(call, /* timeoutNanos= */ 0);
         }
+    }
+
+    private AppendQueue queueOf(RemoteCall<?> append) {
+        return appends.computeIfAbsent(
+                append.partition,
+                partition -> new AppendQueue(this::sessionFor, queuedAppendBytes));
+    }
+
+    /** Chooses the node for the next attempt of a call. */
+    private NodeConnectionPool sessionFor(RemoteCall<?> call) {
+        Route now = route;
+        if (call.isAppend()) {
+            return now.leaders().chooseLeader(call.keyHash, now.current());
+        }
+        // A read that has failed once does not return to a leader that may be cut off.
+        if (call.scope < 0 || call.attempts > 0 || call.wasResent) {
+            return now.current();
+        }
+        return call.isQuery && connector.readModes().isLocal()
+                ? now.leaders().chooseReplica(call.scope, now.current())
+                : now.leaders().chooseLeader(call.scope, now.current());
     }
 
     /** Waits for a reply, and rethrows the failure of the call. */
@@ -291,9 +324,16 @@ public final class RetryingCommandSender implements AutoCloseable {
         }
     }
 
-    /** Records the partition leader that the reply to an append named. */
-    void onLeader(int keyHash, int leader) {
-        route.leaders().onLeader(keyHash, leader);
+    /** Records a partition's leader according to the discovery. */
+    void onLeader(int partition, int leader) {
+        route.leaders().onLeader(partition, leader);
+    }
+
+    /** Records the leader that the reply names, if any. One leader change suggests others. */
+    void onAppendReply(RemoteCall<?> call) {
+        if (route.leaders().onLeader(call.keyHash, call.leader)) {
+            discovery.refreshSoon();
+        }
     }
 
     void onRejected(RemoteCall<?> call, NodeConnectionPool session, String rejection) {
@@ -323,7 +363,8 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     /** Routes new calls away from a node that is up, but does not serve them. */
     private void leave(NodeConnectionPool session) {
-        route.leaders().forget(session);
+        route.leaders().stopUsing(session);
+        route.leaders().forgetLeader(session.node);
         failOver(session, discovery.addresses());
     }
 
@@ -405,6 +446,9 @@ public final class RetryingCommandSender implements AutoCloseable {
             fail(call, reason);
             return;
         }
+        if (call.isAppend()) {
+            queueOf(call).pause(call);
+        }
         paused.add(call);
         try {
             var unused = timer.schedule(() -> resume(call), pause, TimeUnit.MILLISECONDS);
@@ -413,10 +457,10 @@ public final class RetryingCommandSender implements AutoCloseable {
         }
     }
 
-    /** Resends a paused call. Doing this on a single thread keeps retried appends in order. */
+    /** Resends a paused call, unless another thread has done so. */
     private void resume(RemoteCall<?> call) {
         if (paused.remove(call)) {
-            send(call, /* bufferWaitNanos= */ 0);
+            resend(call);
         }
     }
 
@@ -468,6 +512,7 @@ public final class RetryingCommandSender implements AutoCloseable {
 
     private void checkSessions() {
         discovery.onTick(route.current().node);
+        checkQueuedAppends();
         for (NodeConnectionPool session : sessions) {
             session.expire();
             session.resendBlockedAppends();
@@ -494,6 +539,17 @@ public final class RetryingCommandSender implements AutoCloseable {
                                     + " retries unanswered calls until their timeout expires")));
     }
 
+    /** Fails the queued appends that have timed out, and sends those whose route has changed. */
+    private void checkQueuedAppends() {
+        long expiredNanos = System.nanoTime() - timeoutNanos;
+        for (AppendQueue queue : appends.values()) {
+            for (RemoteCall<?> call : queue.startedBefore(expiredNanos)) {
+                fail(call, "timed out waiting for other appends to the same partition");
+            }
+            queue.sendReady(/* timeoutNanos= */ 0);
+        }
+    }
+
     /** Checks a node's health by opening a new connection, which fails if the node is frozen. */
     private void checkHealth(NodeConnectionPool session) {
         try {
@@ -513,21 +569,23 @@ public final class RetryingCommandSender implements AutoCloseable {
             List<RemoteCall<?>> overdue = session.takeOverdueReads();
             if (!overdue.isEmpty()) {
                 leave(session);
-                overdue.forEach(call -> send(call, /* bufferWaitNanos= */ 0));
+                overdue.forEach(this::resend);
             }
         }
     }
 
     /** Resends calls on new connections if the node is healthy but its connections are silent. */
     private void resendIfSilent(NodeConnectionPool session) {
-        if (session.abandonIfSilent()) {
+        if (session.isSilent()) {
             LOG.log(
                     System.Logger.Level.DEBUG,
                     "connections to {0} are not responding; reconnecting",
                     session.node);
             route.leaders().stopUsing(session);
             replace(session, route.current().node);
-            session.takeResendable().forEach(call -> send(call, /* bufferWaitNanos= */ 0));
+            session.takeResendable().forEach(this::resend);
+            session.abandon(); // only now, or new appends could overtake the resent ones
+            discovery.refreshSoon(); // the node may be cut off, and no longer a leader
         }
     }
 

@@ -2,6 +2,7 @@ package io.sierra.client.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,26 @@ final class NodeDiscoveryTest {
             assertThat(NodeDiscovery.usable(address, List.of(LOCAL))).hasToString(address);
         }
         assertThat(NodeDiscovery.usable("192.0.2.2", List.of(REMOTE))).isNotNull();
+    }
+
+    @Test
+    void loadBalancer_isNotTheAddressOfANode() throws IOException {
+        try (FakeNode balancer = new FakeNode()) {
+            NodeConnector connector = balancer.connector(/* discovers= */ true);
+            try (RetryingCommandSender dispatcher = balancer.dispatcher(connector, 2)) {
+                NodeDiscovery discovery =
+                        new NodeDiscovery(List.of(balancer.address), connector, dispatcher);
+                discovery.onConnected(REMOTE, 0);
+                discovery.onConnected(balancer.address, 0);
+                assertThat(discovery.addressOf(0)).isEqualTo(balancer.address);
+
+                discovery.onConnected(balancer.address, 1);
+                discovery.onConnected(balancer.address, 0);
+
+                assertThat(discovery.addressOf(0)).isEqualTo(REMOTE);
+                assertThat(discovery.addressOf(1)).isNull();
+            }
+        }
     }
 
     @Test

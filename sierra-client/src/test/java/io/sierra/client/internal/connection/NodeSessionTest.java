@@ -109,6 +109,26 @@ final class NodeSessionTest {
     }
 
     @Test
+    void bypass_inACluster_neverLetsAnAppendOvertakeItsPartition() throws IOException {
+        String hello = "%3\r\n+num_partitions\r\n:2\r\n+node\r\n:0\r\n+cluster_id\r\n+c\r\n";
+        try (FakeNode node = new FakeNode();
+                RetryingCommandSender dispatcher =
+                        node.dispatcher(node.connector(/* discovers= */ false), 2)) {
+            node.serve(words -> words.get(0).equals("HELLO") ? hello : replyTo(words));
+            CompletableFuture<RespValue> slow = append(dispatcher, "slow", 0);
+            CompletableFuture<RespValue> samePartition = append(dispatcher, "neighbor", 2);
+            append(dispatcher, "other", 1).join();
+            append(dispatcher, "last", 1).join();
+            election.complete(null);
+            CompletableFuture.allOf(slow, samePartition).join();
+            assertThat(executed.stream().distinct())
+                    .containsSubsequence("other", "last", "slow", "neighbor");
+        } finally {
+            election.complete(null);
+        }
+    }
+
+    @Test
     void bypass_neverLetsAnAppendOvertakeItsStream() throws IOException {
         try (FakeNode node = new FakeNode();
                 RetryingCommandSender dispatcher =
