@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Partition;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +52,14 @@ public record RestartReadiness(Answer answer, String reason) {
         if (!obstacle.isEmpty()) {
             return new RestartReadiness(Answer.WAIT, obstacle);
         }
+        return lagInHeartbeats(status, status.nodes(), problems);
+    }
+
+    /** Checks the lag that {@code members} have last reported to the node of {@code status}. */
+    private static RestartReadiness lagInHeartbeats(
+            ClusterStatus status, List<ClusterStatus.Member> members, ReplicaProblems problems) {
         boolean isBlocked = !problems.restartObstacle(status).isEmpty();
-        for (ClusterStatus.Member member : status.nodes()) {
+        for (ClusterStatus.Member member : members) {
             Long lag = member.lag();
             boolean isOffline = isBlocked && problems.hasOfflineReplica(member.index());
             if (member.takesPart() && !isOffline && (lag == null || lag > 0)) {
@@ -73,6 +80,8 @@ public record RestartReadiness(Answer answer, String reason) {
      * @param unwritable the nodes that cannot write to their disks
      * @param contacts returns the address at which a node was contacted
      * @param rejections the errors of the nodes that rejected the status request
+     * @param unverified the nodes that could not be asked without credentials; their heartbeats to
+     *     the first node count instead
      * @param problems names the offline replicas, which are left to {@link #unlessOffline}
      */
     public static RestartReadiness of(
@@ -81,6 +90,7 @@ public record RestartReadiness(Answer answer, String reason) {
             Set<Integer> unwritable,
             Function<ClusterStatus.Member, NodeContactAddress> contacts,
             Map<Integer, String> rejections,
+            Set<Integer> unverified,
             ReplicaProblems problems) {
         ClusterStatus firstReport = now.getFirst();
         RestartReadiness decided = decideLocally(firstReport);
@@ -96,6 +106,7 @@ public record RestartReadiness(Answer answer, String reason) {
         Set<Integer> voters = new TreeSet<>();
         firstReport.partitions().forEach(partition -> voters.addAll(partition.voters()));
         Set<Integer> up = new ClusterHealth(firstReport).nodesUp();
+        List<ClusterStatus.Member> unasked = new ArrayList<>();
         for (int node : voters) {
             ClusterStatus answer = answers.get(node);
             if (answer != null) {
@@ -103,6 +114,8 @@ public record RestartReadiness(Answer answer, String reason) {
                 if (!obstacle.isEmpty()) {
                     return new RestartReadiness(Answer.WAIT, obstacle);
                 }
+            } else if (up.contains(node) && unverified.contains(node)) {
+                unasked.add(ClusterNodes.get(firstReport, node));
             } else if (up.contains(node) && rejections.containsKey(node)) {
                 return new RestartReadiness(
                         Answer.WAIT,
@@ -121,7 +134,10 @@ public record RestartReadiness(Answer answer, String reason) {
                         Answer.WAIT, "node %d cannot write to its disk".formatted(node));
             }
         }
-        return lagOf(before, firstReport, answers, problems);
+        RestartReadiness ofUnasked = lagInHeartbeats(firstReport, unasked, problems);
+        return ofUnasked.answer == Answer.READY
+                ? lagOf(before, firstReport, answers, problems)
+                : ofUnasked;
     }
 
     /** Returns this result, unless an offline replica leaves a partition without a spare voter. */

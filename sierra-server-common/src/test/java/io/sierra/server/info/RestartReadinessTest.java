@@ -33,6 +33,7 @@ final class RestartReadinessTest {
                         Set.of(),
                         NodeContactAddress::plain,
                         Map.of(),
+                        Set.of(),
                         ReplicaProblems.NONE)
                 .toString();
     }
@@ -49,6 +50,29 @@ final class RestartReadinessTest {
         assertThat(next(before, before)).isEqualTo("restart: wait, node 1 lags");
         assertThat(next(before, reports(300, 100, 290))).isEqualTo("restart: ready");
         assertThat(next(before, reports(300, 99, 290))).isEqualTo("restart: wait, node 1 lags");
+    }
+
+    @Test
+    void unverifiedNodes_areJudgedByTheirHeartbeats() {
+        assertThat(nextWithUnverifiedPeers()).isEqualTo("restart: ready");
+        cluster.lags = List.of(0L, 0L, 7L);
+        assertThat(nextWithUnverifiedPeers()).isEqualTo("restart: wait, node 2 lags");
+        cluster.leaders = List.of(0, 1);
+        cluster.down = Set.of(2);
+        assertThat(nextWithUnverifiedPeers()).isEqualTo("restart: wait, node 2 is down");
+    }
+
+    private String nextWithUnverifiedPeers() {
+        List<ClusterStatus> seed = reports(100);
+        return RestartReadiness.of(
+                        seed,
+                        seed,
+                        Set.of(),
+                        NodeContactAddress::plain,
+                        Map.of(),
+                        Set.of(1, 2),
+                        ReplicaProblems.NONE)
+                .toString();
     }
 
     @Test
@@ -92,6 +116,7 @@ final class RestartReadinessTest {
                                 Set.of(2),
                                 NodeContactAddress::plain,
                                 Map.of(),
+                                Set.of(),
                                 ReplicaProblems.NONE))
                 .hasToString("restart: wait, node 2 cannot write to its disk");
         assertThat(next(all, all.subList(0, 2)))

@@ -179,14 +179,17 @@ final class StatusCommandTest {
     }
 
     /** Bypasses the command, which reads the password from the process environment. */
-    private List<String> reasonAndWarningWith(String password) throws IOException {
+    private ClusterStatusClient clientWith(String password) {
         seed.node.join(cluster.status());
-        ClusterStatusClient client =
-                new ClusterStatusClient(
-                        new RemoteServer(
-                                HostAndPort.parse(addressOf(seed)),
-                                new Credentials(null, password),
-                                /* tls= */ null));
+        return new ClusterStatusClient(
+                new RemoteServer(
+                        HostAndPort.parse(addressOf(seed)),
+                        new Credentials(null, password),
+                        /* tls= */ null));
+    }
+
+    private List<String> reasonAndWarningWith(String password) throws IOException {
+        ClusterStatusClient client = clientWith(password);
         List<ClusterStatus> statuses = client.queryAllNodes(client.query().orElseThrow());
         return List.of(
                 client.checkOnlineReplicas(statuses, statuses).reason(),
@@ -214,13 +217,28 @@ final class StatusCommandTest {
         assertThat(status("--json").err()).isEqualTo(warning);
         assertThat(reasonAndWarningWith("secret").getFirst()).startsWith("node 2 ");
         assertThat(reasonAndWarningWith("secret").getLast()).isEqualTo(warning);
-        assertThat(reasonAndWarningWith("wrong").getFirst())
-                .startsWith("node 1 rejected the request: WRONGPASS");
 
         seed.close();
         seed = withPassword();
         cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), "");
         assertThat(reasonAndWarningWith("secret").getLast()).isEmpty();
+    }
+
+    @Test
+    void status_nodeThatCannotBeVerified_getsNoPassword_andIsJudgedByItsHeartbeats()
+            throws IOException {
+        other.close();
+        other = withPassword();
+        cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), addressOf(other));
+        otherAnswers(100);
+        ClusterStatusClient client = clientWith("secret");
+
+        List<ClusterStatus> statuses = client.queryAllNodes(client.query().orElseThrow());
+
+        assertThat(statuses).hasSize(1);
+        assertThat(client.checkOnlineReplicas(statuses, statuses)).hasToString("restart: ready");
+        assertThat(client.unverifiedNote().orElseThrow())
+                .startsWith("note: did not log in to node 1, 2,");
     }
 
     @Test

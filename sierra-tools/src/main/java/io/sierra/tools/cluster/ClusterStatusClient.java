@@ -4,7 +4,6 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Member;
 import io.sierra.cluster.status.ReplicaLogGapReport;
-import io.sierra.server.config.HostAndPort;
 import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.server.info.NodeContactAddress;
 import io.sierra.server.info.QuorumReport;
@@ -14,7 +13,7 @@ import io.sierra.server.info.ReplicaProblems;
 import io.sierra.server.info.RestartReadiness;
 import io.sierra.server.info.RestoreStatus;
 import io.sierra.tools.remote.RemoteServer;
-import io.sierra.tools.remote.ServerQuery;
+import io.sierra.tools.remote.RespClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -48,6 +48,7 @@ final class ClusterStatusClient {
             Pattern.compile("^cluster_warning:(.+)$", Pattern.MULTILINE);
 
     private final RemoteServer seed;
+    private PeerAccess peers;
     private final Map<Integer, ZoneReport> zones = new TreeMap<>();
     private final Map<Integer, CellReport> cells = new TreeMap<>();
     private final Map<Integer, String> warnings = new TreeMap<>();
@@ -66,11 +67,15 @@ final class ClusterStatusClient {
     private final Map<Integer, List<RestoreStatus>> restoreStates = new HashMap<>();
     private final Map<Integer, String> rejections = new TreeMap<>();
 
+    /** Nodes that require a login, but got no credentials because they could not be verified. */
+    private final Set<Integer> unverified = new TreeSet<>();
+
     /** Nodes that responded to their last request, with a status or with an error. */
     private final Map<Integer, RemoteServer> responding = new TreeMap<>();
 
     ClusterStatusClient(RemoteServer seed) {
         this.seed = seed;
+        this.peers = new PeerAccess(seed, /* clusterId= */ "");
     }
 
     /** Returns the seed's status, or empty if the seed is a standalone server. */
@@ -78,17 +83,14 @@ final class ClusterStatusClient {
         return query(seed, SEED_TIMEOUT);
     }
 
-    /** Returns how to connect to a node: over TLS if and only if the seed is queried over TLS. */
     NodeContactAddress contactOf(Member member) {
-        return seed.tls() == null
-                ? NodeContactAddress.plain(member)
-                : NodeContactAddress.byTls(member);
+        return peers.contactOf(member);
     }
 
     /** Returns the status from the first node that responds, since the seed may be restarting. */
     Optional<ClusterStatus> queryAnyNode(ClusterStatus last) {
         List<RemoteServer> servers = new ArrayList<>(List.of(seed));
-        last.nodes().forEach(member -> serverOf(member).ifPresent(servers::add));
+        last.nodes().forEach(member -> peers.serverOf(member).ifPresent(servers::add));
         for (RemoteServer each : servers) {
             try {
                 Optional<ClusterStatus> status = query(each, PEER_TIMEOUT);
@@ -106,12 +108,15 @@ final class ClusterStatusClient {
     List<ClusterStatus> queryAllNodes(ClusterStatus status) {
         List<ClusterStatus> statuses = new ArrayList<>(List.of(status));
         rejections.clear();
+        unverified.clear();
         problems.keySet().retainAll(Set.of(status.nodeIndex()));
         copies.keySet().retainAll(Set.of(status.nodeIndex()));
         responding.keySet().retainAll(Set.of(status.nodeIndex()));
         for (Member member : status.nodes()) {
             if (member.takesPart() && member.index() != status.nodeIndex()) {
-                serverOf(member).flatMap(peer -> queryPeer(member, peer)).ifPresent(statuses::add);
+                peers.serverOf(member)
+                        .flatMap(peer -> queryPeer(member, peer))
+                        .ifPresent(statuses::add);
             }
         }
         return statuses;
@@ -121,7 +126,11 @@ final class ClusterStatusClient {
         try {
             return query(peer, PEER_TIMEOUT);
         } catch (RespValue.RefusedException e) {
-            rejections.put(member.index(), String.valueOf(e.getMessage()));
+            if (peers.withholdsCredentialsFrom(member)) {
+                unverified.add(member.index());
+            } else {
+                rejections.put(member.index(), String.valueOf(e.getMessage()));
+            }
             responding.put(member.index(), peer);
         } catch (IOException _) {
             // The node's lag stays unknown, which the report shows.
@@ -131,7 +140,14 @@ final class ClusterStatusClient {
 
     /** Checks the online replicas for a restart, from two successive rounds of queries. */
     RestartReadiness checkOnlineReplicas(List<ClusterStatus> before, List<ClusterStatus> now) {
-        return RestartReadiness.of(before, now, unwritable, this::contactOf, rejections, problems())
+        return RestartReadiness.of(
+                        before,
+                        now,
+                        unwritable,
+                        this::contactOf,
+                        rejections,
+                        unverified,
+                        problems())
                 .unless(quorumsOf(now.getFirst()), hasDuplicates());
     }
 
@@ -163,6 +179,20 @@ final class ClusterStatusClient {
     /** Returns a warning if only some of the responding nodes require a password. */
     Optional<String> passwordWarning() {
         return PasswordMismatchCheck.warning(responding, PEER_TIMEOUT);
+    }
+
+    /** Returns a note if some nodes could not be queried without the credentials. */
+    Optional<String> unverifiedNote() {
+        if (unverified.isEmpty()) {
+            return Optional.empty();
+        }
+        String reason =
+                peers.clusterId().isEmpty()
+                        ? seed + " reports no cluster id with which to verify other nodes"
+                        : "a node of 0.10.0 cannot prove its identity";
+        return Optional.of(
+                "note: did not log in to node %s, because %s. To see a node's own report, pass its address to --address"
+                        .formatted(StatusReport.indexes(unverified), reason));
     }
 
     /** Returns the zones as of the last response of the node that reported {@code status}. */
@@ -203,20 +233,17 @@ final class ClusterStatusClient {
         return restoreStates.getOrDefault(node, List.of());
     }
 
-    private Optional<RemoteServer> serverOf(Member member) {
-        NodeContactAddress contact = contactOf(member);
-        if (!contact.obstacle().isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(seed.at(HostAndPort.parse(contact.address())));
-        } catch (IllegalArgumentException _) {
-            return Optional.empty(); // the node never joined, so it has no address
+    private String infoOf(RemoteServer node, Duration timeout) throws IOException {
+        try (RespClient client = new RespClient(node, timeout)) {
+            if (node.equals(seed)) {
+                peers = new PeerAccess(seed, client.clusterId());
+            }
+            return client.ask("INFO", "cluster", "persistence");
         }
     }
 
     private Optional<ClusterStatus> query(RemoteServer node, Duration timeout) throws IOException {
-        String info = ServerQuery.ask(node, timeout, "INFO", "cluster", "persistence");
+        String info = infoOf(node, timeout);
         try {
             Optional<ClusterStatus> status = ClusterInfoSection.parse(info);
             status.ifPresent(found -> recordReply(found, node, info));

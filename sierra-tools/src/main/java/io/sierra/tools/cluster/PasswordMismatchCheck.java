@@ -2,7 +2,6 @@ package io.sierra.tools.cluster;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.state.UserAccountStream;
-import io.sierra.tools.remote.Credentials;
 import io.sierra.tools.remote.RemoteServer;
 import io.sierra.tools.remote.ServerQuery;
 import java.io.IOException;
@@ -24,7 +23,7 @@ final class PasswordMismatchCheck {
         SortedSet<Integer> with = new TreeSet<>();
         SortedSet<Integer> without = new TreeSet<>();
         nodes.forEach((index, node) -> {
-            RemoteServer anonymous = new RemoteServer(node.address(), Credentials.NONE, node.tls());
+            RemoteServer anonymous = node.anonymousAt(node.address());
             try {
                 var _ = ServerQuery.ask(anonymous, timeout, "PING");
                 without.add(index);

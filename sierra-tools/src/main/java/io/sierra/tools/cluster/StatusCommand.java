@@ -97,7 +97,7 @@ final class StatusCommand extends AbstractRemoteCommand {
                 throw wrongUsage("--wait must be 0 seconds or more, not " + waitSeconds);
             }
             int exitCode = awaitSafeRestart(client, TimeUnit.SECONDS.toNanos(waitSeconds));
-            printPasswordWarning(client);
+            printLoginWarnings(client);
             return exitCode;
         }
         Optional<ClusterStatus> answer = query(client);
@@ -118,7 +118,7 @@ final class StatusCommand extends AbstractRemoteCommand {
         List<ClusterStatus> statuses = client.queryAllNodes(status);
         if (json) {
             printJson(statuses, client, nextRestart(client, statuses));
-            printPasswordWarning(client);
+            printLoginWarnings(client);
         } else {
             print(client, statuses);
         }
@@ -140,8 +140,9 @@ final class StatusCommand extends AbstractRemoteCommand {
     }
 
     /** Warns on standard error, for modes in which scripts parse standard output. */
-    private void printPasswordWarning(ClusterStatusClient client) {
+    private void printLoginWarnings(ClusterStatusClient client) {
         client.passwordWarning().ifPresent(err()::println);
+        client.unverifiedNote().ifPresent(err()::println);
         err().flush();
     }
 
@@ -185,6 +186,7 @@ final class StatusCommand extends AbstractRemoteCommand {
         nodesByWarning.forEach((text, nodes) ->
                 out().printf("%nnode %s warns: %s%n", StatusReport.indexes(nodes), text));
         client.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
+        client.unverifiedNote().ifPresent(note -> out().printf("%n%s%n", note));
         if (!client.archives().isEmpty()) {
             out().println();
             client.archives()

@@ -1,5 +1,6 @@
 package io.sierra.tools.remote;
 
+import io.sierra.client.resp.ExpectedNode;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.tls.ClientTls;
@@ -12,15 +13,37 @@ import java.net.UnknownHostException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The address, credentials and TLS settings (null for plain text) of a server connection. */
-public record RemoteServer(HostAndPort address, Credentials credentials, @Nullable ClientTls tls) {
+/**
+ * How to connect to a server.
+ *
+ * @param tls null for plain text
+ * @param expected the node that must prove its identity on each connection before the login; null
+ *     if the user gave the address, or if there are no credentials
+ */
+public record RemoteServer(
+        HostAndPort address,
+        Credentials credentials,
+        @Nullable ClientTls tls,
+        @Nullable ExpectedNode expected) {
 
     /** How long a silent address delays the attempt at the next one. */
     private static final int NEXT_ADDRESS_MILLIS = 4_000;
 
-    /** Returns a different server with the same credentials and TLS settings. */
-    public RemoteServer at(HostAndPort other) {
-        return new RemoteServer(other, credentials, tls);
+    /** Describes a server whose address the user gave. */
+    public RemoteServer(HostAndPort address, Credentials credentials, @Nullable ClientTls tls) {
+        this(address, credentials, tls, /* expected= */ null);
+    }
+
+    /**
+     * Returns a discovered node, which gets this server's credentials after proving its identity.
+     */
+    public RemoteServer discoveredAt(HostAndPort other, ExpectedNode node) {
+        return new RemoteServer(other, credentials, tls, node);
+    }
+
+    /** Returns a server with the same TLS settings, which gets no credentials. */
+    public RemoteServer anonymousAt(HostAndPort other) {
+        return new RemoteServer(other, Credentials.NONE, tls);
     }
 
     /** Connects to the first of the name's addresses that accepts a connection. */
@@ -54,9 +77,16 @@ public record RemoteServer(HostAndPort address, Credentials credentials, @Nullab
         }
     }
 
-    /** Returns a connected socket's TLS wrapper, or without TLS the socket itself. */
+    /**
+     * Makes a connected socket safe for the login: starts TLS, if used, and verifies a discovered
+     * node. Returns the TLS wrapper, or without TLS the socket itself.
+     */
     public Socket secure(Socket socket) throws IOException {
-        return tls == null ? socket : tls.begin(socket, address.host());
+        Socket secured = tls == null ? socket : tls.begin(socket, address.host());
+        if (expected != null) {
+            expected.verify(secured);
+        }
+        return secured;
     }
 
     /** Wraps a connection failure or error reply from this server in a message for the user. */

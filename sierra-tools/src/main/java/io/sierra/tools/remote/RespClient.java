@@ -15,6 +15,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** A blocking, authenticated connection to a server. */
@@ -30,6 +31,7 @@ public final class RespClient implements AutoCloseable {
     private final Socket socket;
     private final RespConnection connection;
     private final int partitionCount;
+    private final String clusterId;
     private final boolean readsLocally;
 
     /**
@@ -50,6 +52,7 @@ public final class RespClient implements AutoCloseable {
             connection = new RespConnection(socket, server.secure(socket));
             RespValue.Dictionary hello = hello(server);
             partitionCount = Math.toIntExact(hello.number("num_partitions"));
+            clusterId = Objects.toString(hello.entries().get("cluster_id"), "");
             readsLocally = String.valueOf(hello.entries().get("reads")).equals("local");
             Optional<RespValue.Failed> tooOld = MinimumServerVersion.check(connection);
             if (tooOld.isPresent()) {
@@ -82,6 +85,19 @@ public final class RespClient implements AutoCloseable {
 
     public int partitionCount() {
         return partitionCount;
+    }
+
+    /** Returns the cluster's id; empty unless the server is an active member of a cluster. */
+    public String clusterId() {
+        return clusterId;
+    }
+
+    /** Runs a command and returns its reply as text. An error reply is thrown as an IOException. */
+    public String ask(Object... command) throws IOException {
+        return switch (call(command)) {
+            case RespValue.Text text -> text.toString();
+            case RespValue other -> throw RespValue.unexpected(other);
+        };
     }
 
     /** Overrides a node's local reads. A user without the permission keeps the node's choice. */

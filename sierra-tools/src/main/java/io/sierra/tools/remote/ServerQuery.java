@@ -27,10 +27,7 @@ public final class ServerQuery {
     public static String ask(RemoteServer server, Duration timeout, Object... command)
             throws IOException {
         try (RespClient client = new RespClient(server, timeout)) {
-            return switch (client.call(command)) {
-                case RespValue.Text text -> text.toString();
-                case RespValue other -> throw RespValue.unexpected(other);
-            };
+            return client.ask(command);
         }
     }
 }

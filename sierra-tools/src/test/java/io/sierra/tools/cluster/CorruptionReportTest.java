@@ -102,7 +102,13 @@ final class CorruptionReportTest {
         }
         RestartReadiness online =
                 RestartReadiness.of(
-                        all, all, Set.of(), NodeContactAddress::plain, Map.of(), problems);
+                        all,
+                        all,
+                        Set.of(),
+                        NodeContactAddress::plain,
+                        Map.of(),
+                        Set.of(),
+                        problems);
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
         reports.removeIf(report -> silent.contains(report.status().nodeIndex()));
