@@ -11,9 +11,11 @@ import java.util.function.IntSupplier;
 /**
  * Tracks the client's appends to one partition that await a reply from one server ({@link
  * NodeConnectionPool}), and chooses the pooled connection for the next append. All in-flight
- * appends are on the connection that the next append will use, which preserves their order. Only a key that is {@linkplain #leaveBehind left behind} has its own connection.
+ * appends are on the connection that the next append will use, which preserves their order. Only a
+ * key that is {@linkplain #leaveBehind left behind} has its own connection.
  *
- * <p>The session's lock guards {@link #add}, {@link #leaveBehind} and {@link #move}. The other methods are thread-safe.
+ * <p>The session's lock guards {@link #add}, {@link #leaveBehind} and {@link #move}. The other
+ * methods are thread-safe.
  */
 final class InFlightAppends {
     private final Queue<RemoteCall<?>> calls = new ConcurrentLinkedQueue<>();
@@ -38,7 +40,9 @@ final class InFlightAppends {
         return leftBehind.getOrDefault(call.keyHash, connection);
     }
 
-    /** Keeps a key on its connection when the partition moves, so that other keys can overtake it. */
+    /**
+     * Keeps a key on its connection when the partition moves, so that other keys can overtake it.
+     */
     void leaveBehind(int keyHash) {
         leftBehind.putIfAbsent(keyHash, connection);
     }
