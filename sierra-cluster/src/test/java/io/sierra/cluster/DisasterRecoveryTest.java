@@ -125,6 +125,33 @@ final class DisasterRecoveryTest {
         }
     }
 
+    @Test
+    void twoDisksOfACellLost_areRecoveredFromTheThird_andReplaced() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, 6, 3)) {
+            growFrom(3, 6, cluster);
+            assertThat(Objects.requireNonNull(cluster.node(0).topology()).cells().cells())
+                    .containsExactly(List.of(0, 1, 2), List.of(3, 4, 5));
+            append(cluster.node(0));
+            awaitEvents(cluster, 2 * STREAMS, 0, 3);
+            await(cluster, p -> p.lastIndex() < 0 || p.lastIndex() == p.confirmedIndex(), 3);
+            cluster.stop(4);
+            cluster.stop(5);
+            awaitMembers(cluster, 0, 1, 2, 3);
+
+            assertThat(recover(cluster, 4, 5))
+                    .extracting(QuorumRecoveryOutcome::action)
+                    .containsOnly(Action.RECOVER, Action.UNCHANGED);
+
+            for (int node : List.of(4, 5)) {
+                cluster.wipe(node);
+                cluster.start(node);
+            }
+            awaitSettled(cluster, 0, 1, 2, 3, 4, 5);
+            append(cluster.node(5));
+            awaitEvents(cluster, 3 * STREAMS, 0, 1, 2, 3, 4, 5);
+        }
+    }
+
     /** Returns false while a partition of the node changes its leader. */
     private static boolean tryRemove(TopologyAdmin admin, int node) {
         try {

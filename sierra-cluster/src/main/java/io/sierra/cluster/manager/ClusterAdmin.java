@@ -9,6 +9,7 @@ import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.membership.Topology;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.membership.TopologyAgreement;
+import io.sierra.cluster.membership.TopologyPlanner;
 import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
@@ -42,6 +43,7 @@ public final class ClusterAdmin implements TopologyAdmin {
     private final ClusterThread thread;
     private final Membership membership;
     private final TopologyAgreement topology;
+    private final TopologyPlanner planner;
     private final ProtocolVersionAgreement protocols;
     private final PartitionMetadataCache known;
     private final Supplier<MembershipSnapshot> nodes;
@@ -63,6 +65,7 @@ public final class ClusterAdmin implements TopologyAdmin {
         this.thread = thread;
         this.membership = membership;
         this.topology = topology;
+        this.planner = new TopologyPlanner(membership, topology);
         this.protocols = protocols;
         this.known = known;
         this.nodes = nodes;
@@ -113,7 +116,7 @@ public final class ClusterAdmin implements TopologyAdmin {
         return planOf(
                 thread.call(() -> {
                     checkResize(nodeCount);
-                    return topology.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
+                    return planner.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
                 }));
     }
 
@@ -191,7 +194,7 @@ public final class ClusterAdmin implements TopologyAdmin {
 
     private Topology topologyWithCells() throws IOException {
         checkNotFenced();
-        return topology.planCells();
+        return planner.planCells();
     }
 
     private Plan planOf(Topology planned) {
@@ -215,7 +218,7 @@ public final class ClusterAdmin implements TopologyAdmin {
                         .mapToObj(
                                 id -> known.viewOf(id).voters().stream().map(Member::node).toList())
                         .toList();
-        return topology.planRemoval(
+        return planner.planRemoval(
                 node,
                 Math.max(2, options.replicationFactor()),
                 voters,

@@ -12,8 +12,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +20,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -147,7 +144,7 @@ public final class TopologyAgreement {
         return node == membership.identity().nodeIndex();
     }
 
-    private boolean isLive(int node) {
+    boolean isLive(int node) {
         return isSelf(node) || (membership.isUp(node) && membership.isMember(node));
     }
 
@@ -225,7 +222,7 @@ public final class TopologyAgreement {
     }
 
     /** Returns true if a node is live, and has this node's topology. */
-    private boolean hasAdopted(int node) {
+    boolean hasAdopted(int node) {
         Announcement announced = announcements.get(node);
         return isSelf(node)
                 || (isLive(node)
@@ -234,7 +231,7 @@ public final class TopologyAgreement {
     }
 
     /** Returns true if all target nodes are up, want the same size and have the same topology. */
-    private boolean isUnanimous() {
+    boolean isUnanimous() {
         return membership.identity().clusterId() != null
                 && membership.resize().equals(membership.latestResize())
                 && membership.topology().nodesAt(membership.wanted().nodeCount()).stream()
@@ -251,7 +248,7 @@ public final class TopologyAgreement {
                 && announced.topology.equals(membership.topology());
     }
 
-    private Step currentStep() {
+    Step currentStep() {
         ClusterSize size = membership.reportedSize();
         Wanted counts =
                 size.nodeCount() == 0
@@ -263,7 +260,7 @@ public final class TopologyAgreement {
     }
 
     /** Returns the step for a size, which has zones only if all its nodes have a zone. */
-    private Step stepFor(Wanted wanted) {
+    Step stepFor(Wanted wanted) {
         SortedMap<Integer, String> zones = new TreeMap<>();
         membership
                 .topology()
@@ -276,7 +273,7 @@ public final class TopologyAgreement {
     }
 
     /** Returns the topology after a change of size or zones. Only zones or cells create one. */
-    private Topology after(Step wanted, long resizeNumber) {
+    Topology after(Step wanted, long resizeNumber) {
         Topology current = membership.topology();
         if (current.exists() && wanted.equals(currentStep().withCells(List.of()))) {
             return current;
@@ -286,7 +283,7 @@ public final class TopologyAgreement {
         return isNeeded ? append(step, resizeNumber) : current;
     }
 
-    private Topology append(Step step, long resizeNumber) {
+    Topology append(Step step, long resizeNumber) {
         Topology current = membership.topology();
         List<Step> steps = new ArrayList<>(current.steps());
         boolean isFoundedWithCells = step.hasCells() && cellPolicy.isNewCluster();
@@ -300,162 +297,16 @@ public final class TopologyAgreement {
                 steps);
     }
 
-    /**
-     * Returns the topology after a resize. A node of unknown zone is assumed in the smallest zone.
-     */
-    public Topology planResize(Wanted wanted) {
-        Step step = stepFor(wanted);
-        if (currentStep().hasZones() && !step.hasZones()) {
-            SortedMap<Integer, String> zones = new TreeMap<>(step.zones());
-            zones.replaceAll((node, _) -> zoneOf(node));
-            Comparator<String> bySize =
-                    Comparator.comparingInt(name -> Collections.frequency(zones.values(), name));
-            zones.replaceAll((_, name) ->
-                    name.isEmpty()
-                            ? Collections.min(currentStep().zones().values(), bySize)
-                            : name);
-            step = new Step(step.replicationFactor(), zones);
-        }
-        Topology next = after(step, /* resizeNumber= */ 0);
-        return next.exists() ? next : new Topology(0, 0, List.of(step));
-    }
-
-    /**
-     * Returns the topology without a node.
-     *
-     * @param minNodes the fewest nodes that must remain
-     * @param voters the current voters, by partition id
-     * @param hasLeader tests a partition id
-     * @throws IllegalArgumentException if the node can never be removed from this cluster
-     * @throws IOException if the node cannot be removed now
-     */
-    public Topology planRemoval(
-            int node, int minNodes, List<List<Integer>> voters, IntPredicate hasLeader)
-            throws IOException {
-        Step current = currentStep();
-        SortedMap<Integer, String> zones = new TreeMap<>(current.zones());
-        String refusal = "cannot remove node " + node + ": ";
-        if (zones.remove(node) == null) {
-            throw new IllegalArgumentException(
-                    refusal + "the index must be one of " + zones.keySet());
-        }
-        if (zones.size() < minNodes) {
-            throw new IllegalArgumentException(
-                    refusal
-                            + "the cluster needs at least %d nodes for its replicas. "
-                                    .formatted(minNodes)
-                            + remedyForTooFewNodes(node));
-        }
-        for (int id = 0; id < voters.size(); id++) {
-            List<Integer> holders = voters.get(id);
-            boolean isAffected = holders.isEmpty() || holders.contains(node);
-            boolean isMajorityUp = isMajority(holders, this::isLive);
-            if (isAffected && !(isMajorityUp && hasLeader.test(id))) {
-                String message =
-                        refusal
-                                + "partition %d has no leader with a quorum, so the removal could lose events. Start any node that is down, and repeat the command. If disks are permanently lost, first run `sierradb cluster recover-partitions`"
-                                        .formatted(id);
-                throw isMajorityUp ? new NoLeaderException(message) : new IOException(message);
-            }
-        }
-        if (!membership.size().isAgreed()) {
-            throw new IOException(refusal + "start all nodes, which must join the cluster once");
-        }
-        // Two halves of the cluster would each be a majority of the nodes that remain.
-        for (Collection<Integer> nodes : List.of(current.zones().keySet(), zones.keySet())) {
-            if (!isMajority(nodes, this::isLive)) {
-                throw new IOException(
-                        refusal
-                                + "more than half of the nodes %s must be up. Start or replace the nodes that are down"
-                                        .formatted(nodes));
-            }
-            if (membership.topology().awaitsMajority() || !isMajority(nodes, this::hasAdopted)) {
-                throw new IOException(
-                        refusal
-                                + "the previous change is not confirmed yet. Start or replace any"
-                                + " node that is down, and repeat the command");
-            }
-        }
-        Step next = new Step(Math.min(current.replicationFactor(), zones.size()), zones);
-        return append(
-                cellPolicy.applyTo(next, current),
-                Topology.removalAfter(membership.latestResize().number()));
-    }
-
-    /**
-     * Returns the topology with cells, which is the current topology if that has cells.
-     *
-     * @throws IllegalArgumentException if the nodes cannot be divided into cells
-     * @throws IOException if the cluster cannot adopt cells now
-     */
-    public Topology planCells() throws IOException {
-        Step current = currentStep();
-        if (current.hasCells()) {
-            return membership.topology();
-        }
-        String refusal = "cannot move the replicas into cells: ";
-        String outdated = cellPolicy.outdatedNode();
-        if (outdated != null) {
-            throw new IllegalArgumentException(
-                    refusal + outdated + ". Upgrade all nodes, and repeat the command");
-        }
-        List<Integer> down = current.zones().keySet().stream().filter(it -> !isLive(it)).toList();
-        if (!down.isEmpty()) {
-            throw new IOException(
-                    refusal
-                            + "all nodes must be up. Start or replace the nodes %s, and repeat the command"
-                                    .formatted(down));
-        }
-        if (!membership.size().isAgreed()
-                || membership.topology().awaitsMajority()
-                || membership.wanted().nodeCount() != current.zones().size()
-                || !isUnanimous()) {
-            throw new IOException(
-                    refusal
-                            + "another change of the cluster is pending. Complete it as `sierradb"
-                            + " cluster status` advises, and repeat the command");
-        }
-        String obstacle = CellDivision.obstacleIn(current);
-        if (obstacle != null) {
-            throw new IllegalArgumentException(refusal + obstacle);
-        }
-        return append(
-                current.withCells(CellDivision.divide(current, current.effectiveCells())),
-                membership.resize().number());
-    }
-
     /** Returns the current cells, or why there are none. */
     public CellLayout cells() {
         return cellPolicy.isNewCluster() ? CellLayout.UNKNOWN : cellPolicy.layoutOf(currentStep());
     }
 
-    /** A resize waits for all nodes, so a node that is down can only be replaced. */
-    private String remedyForTooFewNodes(int node) {
-        int count = currentStep().zones().size() + 1;
-        List<Integer> nodes = Topology.resized(currentStep().zones().keySet(), count);
-        int added =
-                nodes.stream()
-                        .filter(it -> !currentStep().zones().containsKey(it))
-                        .findFirst()
-                        .orElseThrow();
-        String emptyNode = "start an empty node with --node-index %d --node-count %d";
-        if (!isLive(node)) {
-            return "To replace the node, "
-                    + emptyNode.formatted(node, currentStep().zones().lastKey() + 1);
-        }
-        return "First %srun `sierradb cluster resize %d`, and then repeat the command"
-                .formatted(
-                        isLive(added)
-                                ? ""
-                                : emptyNode.formatted(added, nodes.getLast() + 1) + ", and ",
-                        count);
-    }
-
-    private static boolean isMajority(Collection<Integer> nodes, Predicate<Integer> counts) {
+    static boolean isMajority(Collection<Integer> nodes, Predicate<Integer> counts) {
         return 2 * nodes.stream().filter(counts).count() > nodes.size();
     }
 
-    /** Stores and applies the result of {@link #planRemoval} or {@link #planCells}. */
+    /** Stores and applies a removal or the cells that a {@link TopologyPlanner} has planned. */
     public void apply(Topology topology) throws IOException {
         enableFeatureFor(topology);
         write(topology);

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 final class CellAgreementTest {
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final Handshake.Layout LAYOUT = new Handshake.Layout(8, 1 << 20);
-    private static final List<List<Integer>> TWO_CELLS = List.of(List.of(0, 1, 2), List.of(3, 4, 5));
+    private static final List<List<Integer>> TWO_CELLS =
+            List.of(List.of(0, 1, 2), List.of(3, 4, 5));
 
     private final List<TestNode> nodes = new ArrayList<>();
 
@@ -146,15 +147,21 @@ final class CellAgreementTest {
         return nodes.getFirst().agreement;
     }
 
+    private TopologyPlanner planner() {
+        return new TopologyPlanner(nodes.getFirst().membership, first());
+    }
+
     private void moveIntoCells() throws IOException {
-        first().apply(first().planCells());
+        first().apply(planner().planCells());
         Future<Boolean> outcome = first().outcomeOf(Step::hasCells);
         settle();
         assertThat(outcome.resultNow()).isTrue();
     }
 
     private void assertCells(List<List<Integer>> cells) {
-        assertThat(nodes).extracting(node -> node.agreement.cells()).containsOnly(new CellLayout(cells, ""));
+        assertThat(nodes)
+                .extracting(node -> node.agreement.cells())
+                .containsOnly(new CellLayout(cells, ""));
         assertThat(nodes).allMatch(TestNode::preventsDowngrade);
     }
 
@@ -186,7 +193,7 @@ final class CellAgreementTest {
         nodes.get(4).isOutdated = true;
         settle();
         assertScattered("node 4 runs version 0.10.0");
-        assertThatThrownBy(first()::planCells)
+        assertThatThrownBy(planner()::planCells)
                 .hasMessageContaining("node 4 runs version 0.10.0, but cells need 0.11.0");
 
         nodes.get(4).isOutdated = false;
@@ -198,7 +205,7 @@ final class CellAgreementTest {
 
         moveIntoCells();
         assertCells(TWO_CELLS);
-        assertThat(first().planCells()).isEqualTo(nodes.getFirst().membership.topology());
+        assertThat(planner().planCells()).isEqualTo(nodes.getFirst().membership.topology());
     }
 
     @Test
@@ -221,7 +228,7 @@ final class CellAgreementTest {
     void growth_thatKeepsTheOldNodesTogether_usesCells() throws IOException {
         found("abc");
         add("abc");
-        assertThat(first().planResize(new Wanted(6, 3)).steps().getLast().cells()).hasSize(2);
+        assertThat(planner().planResize(new Wanted(6, 3)).steps().getLast().cells()).hasSize(2);
 
         resize(6);
 
@@ -266,7 +273,7 @@ final class CellAgreementTest {
 
         grow("aab");
         assertScattered("the zones differ too much in size to form 3 cells");
-        assertThatThrownBy(first()::planCells).hasMessageContaining("the zones differ");
+        assertThatThrownBy(planner()::planCells).hasMessageContaining("the zones differ");
 
         resize(6);
         assertScattered("rebalance");
@@ -292,12 +299,13 @@ final class CellAgreementTest {
         Membership membership = nodes.getFirst().membership;
 
         membership.onGone(2, 1);
-        assertThatThrownBy(first()::planCells).hasMessageContaining("Start or replace the nodes [2]");
+        assertThatThrownBy(planner()::planCells)
+                .hasMessageContaining("Start or replace the nodes [2]");
 
         settle();
         membership.onResize(new ResizeRequest(9, 7), new Wanted(7, 3));
         settle();
-        assertThatThrownBy(first()::planCells).hasMessageContaining("another change");
+        assertThatThrownBy(planner()::planCells).hasMessageContaining("another change");
     }
 
     @Test
@@ -306,7 +314,7 @@ final class CellAgreementTest {
         grow(" ");
         TestNode full = nodes.getLast();
         full.isDiskFull = true;
-        first().apply(first().planCells());
+        first().apply(planner().planCells());
         settle();
         assertThat(full.membership.topology()).isEqualTo(Topology.NONE);
 

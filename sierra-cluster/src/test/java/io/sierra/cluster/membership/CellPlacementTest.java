@@ -3,6 +3,7 @@ package io.sierra.cluster.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.membership.Topology.Step;
+import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+@IntegrationTest
 final class CellPlacementTest {
     private static final int MAX_NODES = 12;
     private static final int PARTITIONS = 1_024;

@@ -37,6 +37,10 @@ final class TopologyAgreementTest {
                     membership, new TopologyAgreement(membership, device, zone, _ -> {}), device);
         }
 
+        TopologyPlanner planner() {
+            return new TopologyPlanner(membership, agreement);
+        }
+
         Handshake hello() {
             return new Handshake(
                     membership.identity().incarnation(),
@@ -57,7 +61,7 @@ final class TopologyAgreementTest {
         }
 
         Future<Boolean> remove(int node) throws IOException {
-            agreement.apply(agreement.planRemoval(node, 2, VOTERS, _ -> true));
+            agreement.apply(planner().planRemoval(node, 2, VOTERS, _ -> true));
             return agreement.outcomeOf(step -> !step.zones().containsKey(node));
         }
 
@@ -134,7 +138,7 @@ final class TopologyAgreementTest {
     void removal_reachesAllNodes_andSurvivesARestartInTheSameCluster() throws IOException {
         TestNode first = start("      ");
 
-        first.agreement.apply(first.agreement.planRemoval(2, 2, VOTERS, _ -> true));
+        first.agreement.apply(first.planner().planRemoval(2, 2, VOTERS, _ -> true));
         gossip();
         gossip();
 
@@ -189,7 +193,7 @@ final class TopologyAgreementTest {
         gossipUntilSettled(half);
 
         assertThat(isRemoved).isNotDone();
-        assertThatThrownBy(() -> first.agreement.planRemoval(4, 2, VOTERS.subList(0, 1), _ -> true))
+        assertThatThrownBy(() -> first.planner().planRemoval(4, 2, VOTERS.subList(0, 1), _ -> true))
                 .hasMessageContaining("the previous change is not confirmed");
 
         gossipUntilSettled(nodes);
@@ -199,17 +203,17 @@ final class TopologyAgreementTest {
     @Test
     void removal_isRefusedWithAReason() throws IOException {
         TestNode first = start("      ");
-        assertThatThrownBy(() -> first.agreement.planRemoval(2, 2, VOTERS, _ -> false))
+        assertThatThrownBy(() -> first.planner().planRemoval(2, 2, VOTERS, _ -> false))
                 .isInstanceOf(NoLeaderException.class);
         first.membership.onGone(1, 1);
         first.membership.onGone(2, 1);
 
-        assertThatThrownBy(() -> first.agreement.planRemoval(2, 2, VOTERS, _ -> true))
+        assertThatThrownBy(() -> first.planner().planRemoval(2, 2, VOTERS, _ -> true))
                 .isNotInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("partition 0 has no leader with a quorum");
-        assertThatThrownBy(() -> first.agreement.planRemoval(6, 2, VOTERS, _ -> true))
+        assertThatThrownBy(() -> first.planner().planRemoval(6, 2, VOTERS, _ -> true))
                 .hasMessageContaining("one of [0, 1, 2, 3, 4, 5]");
-        assertThatThrownBy(() -> first.agreement.planRemoval(5, 6, VOTERS, _ -> true))
+        assertThatThrownBy(() -> first.planner().planRemoval(5, 6, VOTERS, _ -> true))
                 .hasMessageContaining("at least 6 nodes");
     }
 

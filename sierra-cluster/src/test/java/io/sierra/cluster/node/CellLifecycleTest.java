@@ -18,9 +18,9 @@ import java.util.concurrent.Future;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.api.Test;
 
 /** Takes a cluster of each size through the changes of its life, in virtual time. */
 @SystemTest
@@ -109,7 +109,8 @@ final class CellLifecycleTest {
     private void awaitReplication() {
         site.pass(SECOND);
         site.passUntil(() ->
-                members.stream().allMatch(it -> MembershipSimulation.isReplicated(it.node(), members)));
+                members.stream()
+                        .allMatch(it -> MembershipSimulation.isReplicated(it.node(), members)));
     }
 
     private void awaitCells() {
@@ -119,7 +120,8 @@ final class CellLifecycleTest {
             assertThat(layout.cells()).hasSize(members.size() / 3);
             assertThat(member.node().writers.clusterStatus().partitions())
                     .extracting(ClusterStatus.Partition::voters)
-                    .allMatch(voters -> layout.cells().stream().anyMatch(cell -> cell.containsAll(voters)));
+                    .allMatch(voters ->
+                            layout.cells().stream().anyMatch(cell -> cell.containsAll(voters)));
         }
     }
 

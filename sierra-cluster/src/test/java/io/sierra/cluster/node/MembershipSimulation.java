@@ -257,6 +257,9 @@ public final class MembershipSimulation {
 
     /** Each side of a network partition tries to remove nodes of the other side. */
     private void removeDuringSplit() throws IOException {
+        if (members.size() == 5) {
+            requestCells();
+        }
         List<SimulatedMachine> apart = someOf(members, members.size() / 2);
         apart.forEach(machine -> machine.network = APART);
         Map<Future<Boolean>, SimulatedMachine> removals = new LinkedHashMap<>();
@@ -294,6 +297,16 @@ public final class MembershipSimulation {
         members.removeAll(left);
         awaitReplication(members);
         kill(left);
+    }
+
+    /** The split that follows may keep some nodes from hearing of the cells. */
+    private void requestCells() {
+        try {
+            var _ = site.anyOf(members).node().moveIntoCells();
+        } catch (IOException e) {
+            site.note("no cells: %s", e.toString());
+        }
+        pause(200 * MILLI);
     }
 
     private static boolean isRemoved(int node, ClusterStatus status) {

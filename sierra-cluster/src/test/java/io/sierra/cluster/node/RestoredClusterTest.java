@@ -8,16 +8,21 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.meta.RestoreStateFile;
+import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -53,7 +58,7 @@ final class RestoredClusterTest {
         machines.forEach(SimulatedMachine::kill);
     }
 
-    private SimulatedMachine restore(int nodeCount) throws IOException {
+    private SimulatedMachine restore(int nodeCount, String... features) throws IOException {
         machines = IntStream.range(0, nodeCount).mapToObj(i -> site.add(i, nodeCount, 0)).toList();
         SimulatedMachine restored = machines.getFirst();
         restored.storeEvent();
@@ -61,6 +66,9 @@ final class RestoredClusterTest {
         RestoreState state =
                 RestoreState.of(new RestoreOrigin(2, 1, null), /* holdsDeadlines= */ true);
         new RestoreStateFile(disk).update(_ -> state);
+        Set<String> ofBackup = new HashSet<>(StoreMetadata.read(disk).features());
+        ofBackup.addAll(List.of(features));
+        StoreMetadata.read(disk).with(ofBackup).write(disk);
         var _ = restored.swapDisk(disk);
         restored.start();
         return restored;
@@ -96,6 +104,28 @@ final class RestoredClusterTest {
 
         site.passUntil(() ->
                 machines.subList(0, started).stream().allMatch(RestoredClusterTest::hasEndedWait));
+    }
+
+    @Test
+    void backupOfAClusterWithCells_servesWithAMajority_andGetsCellsWithAllNodes()
+            throws IOException {
+        SimulatedMachine restored = restore(7, FormatFeatures.CELLS);
+        for (SimulatedMachine machine : machines.subList(1, 4)) {
+            machine.start();
+        }
+        site.passUntil(() -> isAcknowledgedWithTwoCopies(restored, 0));
+
+        for (SimulatedMachine machine : machines) {
+            machine.start();
+        }
+
+        site.passUntil(() -> machines.stream().allMatch(it -> cellCountOf(it) == 2));
+        site.passUntil(() -> MembershipSimulation.isReplicated(restored.node(), machines));
+        site.passUntil(() -> isAcknowledgedWithTwoCopies(restored, 0));
+    }
+
+    private static int cellCountOf(SimulatedMachine machine) {
+        return Objects.requireNonNull(machine.node().writers.topology()).cells().cells().size();
     }
 
     @Test

@@ -466,7 +466,9 @@ final class ClusterStoreSimulation {
         return zones == 0 ? "" : "zone-" + (node % zones);
     }
 
-    /** Adopts zones, removes a running or dead node, resizes, and adopts cells, each amid faults. */
+    /**
+     * Adopts zones, removes a running or dead node, resizes, and adopts cells, each amid faults.
+     */
     private void changeTopology() throws IOException {
         hasLostDisk = true; // a dead node and a lost disk together exceed the guarantees
         awaitMoves();

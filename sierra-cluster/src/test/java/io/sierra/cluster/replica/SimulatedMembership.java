@@ -9,6 +9,7 @@ import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.ProtocolVersionRange;
 import io.sierra.cluster.membership.ResizeRequest;
 import io.sierra.cluster.membership.TopologyAgreement;
+import io.sierra.cluster.membership.TopologyPlanner;
 import io.sierra.cluster.partition.Member;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -123,11 +124,13 @@ final class SimulatedMembership {
     }
 
     void remove(int node, List<List<Integer>> voters) throws IOException {
-        topology.apply(topology.planRemoval(node, wanted.replicationFactor(), voters, _ -> true));
+        topology.apply(
+                new TopologyPlanner(membership, topology)
+                        .planRemoval(node, wanted.replicationFactor(), voters, _ -> true));
     }
 
     void moveIntoCells() throws IOException {
-        topology.apply(topology.planCells());
+        topology.apply(new TopologyPlanner(membership, topology).planCells());
     }
 
     void resize(int nodeCount) throws IOException {

@@ -23,8 +23,10 @@ final class RebalanceCommandTest {
     @TempDir Path home;
 
     /** Repeats a command of {@code sierradb cluster} until it has the expected result. */
-    private String await(RealCluster cluster, String command, int exitCode, String text) throws Exception {
-        String[] arguments = ("cluster " + command + " --address " + cluster.address(0)).split(" ", -1);
+    private String await(RealCluster cluster, String command, int exitCode, String text)
+            throws Exception {
+        String[] arguments =
+                ("cluster " + command + " --address " + cluster.address(0)).split(" ", -1);
         return poll(
                         () -> CommandLineResult.of(home, arguments),
                         run -> run.exitCode() == exitCode && (run.out() + run.err()).contains(text))
@@ -40,7 +42,12 @@ final class RebalanceCommandTest {
             await(cluster, "status --watch", 0, "");
             cluster.start(3);
             await(cluster, "resize 4", 0, "resizing");
-            await(cluster, "status --watch", 0, "cells: none, the replicas stay scattered until you run `sierradb cluster rebalance --cells`");
+            await(
+                    cluster,
+                    "status --watch",
+                    0,
+                    "cells: none, the replicas stay scattered until you run `sierradb cluster"
+                            + " rebalance --cells`");
             try (RespClient client = cluster.connect(0)) {
                 for (int i = 0; i < STREAMS; i++) {
                     assertThat(client.call("EAPPEND", "s" + i, "Kept")).doesNotStartWith("-");
