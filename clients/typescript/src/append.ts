@@ -11,13 +11,16 @@ export async function appendEvents(
   expected?: bigint,
 ): Promise<bigint> {
   try {
-    return await commit(call, appendCommands(stream, events, expected));
+    return await commit(call, stream, appendCommands(stream, events, expected));
   } catch (error) {
     if (expected !== EMPTY || !isConflictOfLaterEvent(error)) throw error;
   }
   // A deleted stream is empty, but continues its versions.
   const [version] = await readVersions(call, [stream]);
-  return commit(call, [["ECHECK", stream, "empty"], ...appendCommands(stream, events, version)]);
+  return commit(call, stream, [
+    ["ECHECK", stream, "empty"],
+    ...appendCommands(stream, events, version),
+  ]);
 }
 
 /** Gives each event an expected version, as a server with strict versioning requires. */
@@ -29,9 +32,11 @@ function appendCommands(stream: string, events: readonly Command[], expected?: b
   });
 }
 
-async function commit(call: Call, commands: readonly Command[]): Promise<bigint> {
+async function commit(call: Call, stream: string, commands: readonly Command[]): Promise<bigint> {
   const replies =
-    commands.length === 1 ? [await call.write(commands[0])] : await call.transact(commands);
+    commands.length === 1
+      ? [await call.write(commands[0], { stream })]
+      : await call.transact(commands, { stream });
   return versionOf(field(replies[replies.length - 1], "stream_version"));
 }
 

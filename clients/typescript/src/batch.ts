@@ -96,7 +96,7 @@ export class Batch {
     const command = appendMany.isAvailable ? this.appendManyCommand() : undefined;
     if (!command) return this.transact(call);
     try {
-      const reply = await call.write(command);
+      const reply = await call.write(command, { partitionKey: String(command[1]) });
       const events = field(reply, "events") as Reply[];
       const version = versionOf(field(events[events.length - 1], "stream_version"));
       const position = positionOf(reply, "last_partition_sequence");
@@ -126,7 +126,8 @@ export class Batch {
 
   private async transact(call: Call, mayBeStored = false): Promise<Commit> {
     const checks = this.checkCommands();
-    const replies = await call.transact([...checks, ...this.writeCommands()], mayBeStored);
+    const commands = [...checks, ...this.writeCommands()];
+    const replies = await call.transact(commands, { stream: this.writes[0].stream }, mayBeStored);
     const versions = new Map<string, bigint>();
     let position: Position | undefined;
     this.writes.forEach(({ stream, isAppend }, i) => {

@@ -7,9 +7,10 @@ import {
   SierraError,
   WrongVersionError,
 } from "./errors.js";
+import type { Destination } from "./partition-key.js";
 import type { Command, Reply } from "./protocol.js";
 import { onAbort } from "./signals.js";
-import type { Link, Transport } from "./transport.js";
+import type { Link, Route, Transport } from "./transport.js";
 
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 500;
@@ -65,45 +66,59 @@ export class Call {
   }
 
   /** Sends commands that store no events. */
-  read(commands: readonly Command[]): Promise<Reply[]> {
-    return this.request((connection) => connection.send(commands, this));
+  read(commands: readonly Command[], destination?: Destination): Promise<Reply[]> {
+    return this.request((connection) => connection.send(commands, this), destination);
   }
 
   /** Runs an exchange that stores no events. Waits while the server's disk is full. */
-  async request<T>(exchange: (connection: Link) => Promise<T>): Promise<T> {
+  async request<T>(
+    exchange: (connection: Link) => Promise<T>,
+    destination?: Destination,
+  ): Promise<T> {
     let failure: SierraError | undefined;
     await CALLER_HAS_YIELDED;
+    const route = this.channel.route(destination);
     while (!this.ending) {
-      const connection = this.channel.connection();
+      const connection = route.tryEnter();
+      if (!connection) {
+        await this.unlessEnded(route.awaitTurn());
+        continue;
+      }
       try {
-        if (connection.isReady) return await this.wait(exchange(connection));
-        await this.wait(connection.opened);
+        if (!connection.isReady) await this.wait(connection.opened);
+        if (this.ending || !connection.isReady) continue;
+        return await this.wait(exchange(connection));
       } catch (error) {
         if (error instanceof Interrupted) {
           connection.leaveIfSilent();
           break;
         }
         if (!isTransient(error) && !(error instanceof DiskFullError)) throw error;
-        await this.recover(connection, error, failure);
+        await this.recover(route, connection, error, failure);
         failure = error;
+      } finally {
+        route.leave();
       }
     }
     throw new RetryTimeoutError(false, failure ?? this.ending?.reason);
   }
 
   /** Sends a command that has an event id, and returns its reply. */
-  write(command: Command): Promise<Reply> {
-    return this.sendWrites([command], false);
+  write(command: Command, destination: Destination): Promise<Reply> {
+    return this.sendWrites([command], destination, false);
   }
 
   /**
    * Sends a transaction whose writes have event ids, and returns the reply to each command.
    * `mayBeStored` says that another command may have stored these writes already.
    */
-  transact(commands: readonly Command[], mayBeStored = false): Promise<Reply[]> {
-    return this.sendWrites([["MULTI"], ...commands, ["EXEC"]], true, mayBeStored) as Promise<
-      Reply[]
-    >;
+  transact(
+    commands: readonly Command[],
+    destination: Destination,
+    mayBeStored = false,
+  ): Promise<Reply[]> {
+    const transaction = [["MULTI"], ...commands, ["EXEC"]];
+    return this.sendWrites(transaction, destination, true, mayBeStored) as Promise<Reply[]>;
   }
 
   /** Waits before a further attempt. Throws with the given cause if the call ends first. */
@@ -151,13 +166,19 @@ export class Call {
 
   private async sendWrites(
     commands: readonly Command[],
+    destination: Destination,
     isTransaction: boolean,
     mayBeStored = false,
   ): Promise<Reply> {
     let failure: SierraError | undefined;
     await CALLER_HAS_YIELDED;
+    const route = this.channel.route(destination);
     while (!this.ending) {
-      const connection = this.channel.connection();
+      const connection = route.tryEnter();
+      if (!connection) {
+        await this.unlessEnded(route.awaitTurn());
+        continue;
+      }
       let isSent = false;
       try {
         if (!connection.isReady) await this.wait(connection.opened);
@@ -168,7 +189,9 @@ export class Call {
         if (this.ending || !connection.isReady) continue;
         isSent = true;
         const replies = await this.wait(connection.send(commands, this));
-        return replies[replies.length - 1];
+        const reply = replies[replies.length - 1];
+        route.onWritten(commands, reply);
+        return reply;
       } catch (error) {
         if (error instanceof Interrupted) {
           if (isSent) {
@@ -184,16 +207,23 @@ export class Call {
           throw isInDoubt ? new RetryTimeoutError(true, error) : error;
         }
         mayBeStored ||= isSent && isOutcomeUnknown(error);
-        await this.recover(connection, error, failure);
+        await this.recover(route, connection, error, failure);
         failure = error;
+      } finally {
+        route.leave(); // only after the pause, so that no later request overtakes the retry
       }
     }
     throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
   }
 
-  private recover(failed: Link, error: SierraError, previous?: SierraError): Promise<void> {
+  private recover(
+    route: Route,
+    failed: Link,
+    error: SierraError,
+    previous?: SierraError,
+  ): Promise<void> {
     if (!previous) console.warn("sierradb: retrying after", error.message);
-    this.channel.failOver(failed);
+    route.onFailure(failed);
     return this.backOff();
   }
 

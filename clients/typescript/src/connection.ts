@@ -8,17 +8,32 @@ import {
 import { MAX_TIMER_MS } from "./arguments.js";
 import type { Endpoint, Fault } from "./endpoints.js";
 import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
+import { loginCommand, withoutHandshake } from "./login.js";
 import type { Command, Reply } from "./protocol.js";
+import { connectAndIdentify, type Identity } from "./routing/identity.js";
+import { type Membership, parseMembership } from "./routing/topology.js";
 import { checkServerVersion } from "./server-version.js";
 import type { Caller, Link } from "./transport.js";
 
 /** A node counts as silent if a caller gives up after this time without any reply. */
 const SUSPICIOUS_SILENCE_MS = 1500;
+/** A silent leader is left this soon, because the current node can repeat its requests. */
+const ROUTE_TIMEOUT_MS = 2000;
+
+/** The caller of requests that nobody waits for, and that do not keep the process alive. */
+export const BACKGROUND: Caller = { hasEnded: true };
 
 const COMMAND_OPTIONS = {
   typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.MAP]: Array },
   timeout: undefined, // would drop single commands from a transaction
 };
+
+interface Purpose {
+  /** How long the server may hold back a reply on purpose. */
+  blockMs?: number;
+  /** Whether the connection is for routed requests. It then opens in the background. */
+  isRoute?: boolean;
+}
 
 /** One socket, shared by concurrent requests. Keeps the process alive only during a request. */
 export class Connection implements Link {
@@ -26,7 +41,11 @@ export class Connection implements Link {
   readonly opened: Promise<void>;
   /** Whether writes can follow MULTI without a test that the server accepts MULTI. */
   guardsTransactions = false;
+  membership?: Membership;
 
+  private readonly blockMs: number;
+  /** The caller of the requests that open the connection. */
+  private readonly opener?: Caller;
   private readonly client: ReturnType<typeof createClient>;
   private readonly teardown = new AbortController();
   private readonly silence: NodeJS.Timeout;
@@ -38,11 +57,14 @@ export class Connection implements Link {
   /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
   constructor(
     readonly endpoint: Endpoint,
-    private readonly blockMs: number,
+    { blockMs = 0, isRoute = false }: Purpose,
     private readonly onLost: (fault: Fault) => void,
   ) {
-    const { options } = endpoint;
-    const socketTimeoutMs = Math.min(endpoint.socketTimeoutMs + blockMs, MAX_TIMER_MS);
+    this.blockMs = blockMs;
+    this.opener = isRoute ? BACKGROUND : undefined;
+    const options = endpoint.identity ? withoutHandshake(endpoint.options) : endpoint.options;
+    const maxTimeoutMs = isRoute ? ROUTE_TIMEOUT_MS : MAX_TIMER_MS;
+    const socketTimeoutMs = Math.min(endpoint.socketTimeoutMs + blockMs, maxTimeoutMs);
     this.client = createClient({
       ...options,
       socket: {
@@ -59,7 +81,7 @@ export class Connection implements Link {
     this.silence = setTimeout(() => {
       if (this.pending.size > 0)
         this.fail(new Error(`no reply for ${socketTimeoutMs} ms`), "silence");
-    }, socketTimeoutMs);
+    }, socketTimeoutMs).unref();
     this.opened = this.open();
     this.opened.catch((error) => this.fail(error));
   }
@@ -124,18 +146,44 @@ export class Connection implements Link {
   }
 
   private async open(): Promise<void> {
-    await this.watch(this.client.connect());
-    [, this.guardsTransactions] = await Promise.all([
-      checkServerVersion(this),
+    const { identity } = this.endpoint;
+    const connected = identity ? this.connectToDiscovered(identity) : this.client.connect();
+    await this.watch<unknown>(connected, this.opener);
+    [, this.guardsTransactions, this.membership] = await Promise.all([
+      checkServerVersion(this, this.opener),
       this.permitsMulti(),
+      this.readMembership(),
     ]);
     if (this.state === "opening") this.state = "ready";
+  }
+
+  /** Logs in only after the node has proved its identity on this socket, which never reconnects. */
+  private async connectToDiscovered(identity: Identity): Promise<void> {
+    const connect = () => this.client.connect();
+    const send = (command: Command) => this.client.sendCommand<Reply>(command, COMMAND_OPTIONS);
+    try {
+      await connectAndIdentify({ connect, send }, identity);
+      await send(await loginCommand(this.endpoint.options));
+    } catch (error) {
+      // An error reply from an address that the application has not chosen must not end a call.
+      throw error instanceof ErrorReply ? new Error(error.message, { cause: error }) : error;
+    }
+  }
+
+  private async readMembership(): Promise<Membership | undefined> {
+    try {
+      const [hello] = await this.send([["HELLO"]], this.opener);
+      return parseMembership(hello);
+    } catch (error) {
+      if (isTransient(error)) throw error;
+      return undefined; // a proxy can reject HELLO
+    }
   }
 
   /** A proxy may split a pipeline, so the server cannot reject all writes behind a rejected MULTI. */
   private async permitsMulti(): Promise<boolean> {
     try {
-      await this.send([["MULTI"], ["EXEC"]]);
+      await this.send([["MULTI"], ["EXEC"]], this.opener);
       return true;
     } catch (error) {
       if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return false;
@@ -164,6 +212,7 @@ export class Connection implements Link {
   private watch<T>(request: Promise<T>, caller?: Caller): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.pending.size === 0) this.restartTimeout();
+      if (caller !== BACKGROUND) this.silence.ref();
       this.pending.set(reject, caller);
       request.then(
         (reply) => {
@@ -181,7 +230,7 @@ export class Connection implements Link {
 
   private restartTimeout(): void {
     this.silentSince = performance.now();
-    this.silence.refresh().ref();
+    this.silence.refresh();
   }
 
   private onAnswered(request: (error: SierraError) => void): void {

@@ -2,6 +2,9 @@ import { isIP } from "node:net";
 import { type ConnectionOptions as TlsOptions, createSecureContext } from "node:tls";
 import type { RedisClientOptions } from "redis";
 import { checkTimeout } from "./arguments.js";
+import { canLogInLater } from "./login.js";
+import type { Identity } from "./routing/identity.js";
+import type { Address } from "./routing/topology.js";
 
 const DEFAULT_SOCKET_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 2000;
@@ -25,6 +28,8 @@ export interface ConnectionOptions {
 export interface Endpoint {
   readonly options: RedisClientOptions;
   readonly socketTimeoutMs: number;
+  /** What the node at a discovered address must prove before the login. Absent if it is listed. */
+  readonly identity?: Identity;
   /** How long abandoned connections have waited since the node last answered a request. */
   silentMs: number;
 }
@@ -34,30 +39,71 @@ export type Fault = "refusal" | "disconnection" | "silence";
 
 /** The nodes of a store, and the one that new connections use. */
 export class Endpoints {
-  private index = 0;
+  private chosen: Endpoint;
   private stayUntil = 0;
-  private readonly quarantineEnds = new Map<Endpoint, number>();
+  private readonly quarantineEnds = new WeakMap<Endpoint, number>();
+  /** The advertised addresses that have worked, by node index. */
+  private readonly discovered = new Map<number, Endpoint>();
 
-  private constructor(private readonly all: readonly Endpoint[]) {}
+  /** `template` has the login and the TLS settings for discovered nodes. */
+  private constructor(
+    readonly listed: readonly Endpoint[],
+    private readonly template: Endpoint,
+    readonly discovers: boolean,
+  ) {
+    this.chosen = listed[0];
+  }
 
-  static fromUrls(urls: readonly string[], options: ConnectionOptions): Endpoints {
+  static fromUrls(
+    urls: readonly string[],
+    options: ConnectionOptions,
+    discovers: boolean,
+  ): Endpoints {
     if (urls.length === 0) throw new TypeError("connect needs at least one URL");
     checkTimeout("socketTimeoutMs", options.socketTimeoutMs);
     let tls: TlsOptions | undefined;
     const sharedTls = () => (tls ??= withSecureContext(options.tls ?? {}));
-    return new Endpoints(urls.map((url) => parseEndpoint(url, options, sharedTls)));
+    const endpoints = urls.map((url) => parseEndpoint(url, options, sharedTls));
+    const template = endpoints.find(({ options }) => options.socket?.tls) ?? endpoints[0];
+    const listed = endpoints.map((endpoint) => withServerName(endpoint));
+    return new Endpoints(listed, template, discovers);
   }
 
   /** Copies the address, login and protocol of a node-redis client. */
-  static fromClient(client: RedisClientOptions = {}): Endpoints {
+  static fromClient(client: RedisClientOptions = {}, discovers: boolean): Endpoints {
     const { url, username, password, credentialsProvider, name, RESP } = client;
     const socket = client.socket?.tls ? withSecureContext(client.socket) : client.socket;
     const options = { url, socket, username, password, credentialsProvider, name, RESP };
-    return new Endpoints([{ options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS, silentMs: 0 }]);
+    const endpoint = { options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS, silentMs: 0 };
+    return new Endpoints([endpoint], endpoint, discovers && canLogInLater(options));
   }
 
   get current(): Endpoint {
-    return this.all[this.index];
+    return this.chosen;
+  }
+
+  get usesTls(): boolean {
+    return this.template.options.socket?.tls === true;
+  }
+
+  /** Returns the way to an advertised address. It serves for failover only after `onVerified`. */
+  endpointAt(address: Address, identity: Identity): Endpoint {
+    const { options, socketTimeoutMs } = this.template;
+    const socket = { ...options.socket, ...address, connectTimeout: CONNECT_TIMEOUT_MS };
+    if ("path" in socket) delete socket.path;
+    const moved = { ...options, url: undefined, socket } as RedisClientOptions;
+    return withServerName({ options: moved, socketTimeoutMs, identity, silentMs: 0 });
+  }
+
+  onVerified(endpoint: Endpoint): void {
+    this.quarantineEnds.delete(endpoint);
+    if (endpoint.identity) this.discovered.set(endpoint.identity.node, endpoint);
+  }
+
+  retainDiscovered(isRetained: (identity: Identity) => boolean): void {
+    for (const [node, { identity }] of this.discovered) {
+      if (identity && !isRetained(identity)) this.discovered.delete(node);
+    }
   }
 
   /** Moves to the next node, unless an earlier failure has already left this one. */
@@ -69,16 +115,26 @@ export class Endpoints {
       if (now < this.stayUntil) return;
       this.stayUntil = now + MIN_STAY_MS;
     }
-    const others = [...this.all.slice(this.index + 1), ...this.all.slice(0, this.index)];
+    const all = [...this.listed, ...this.discovered.values()];
+    const index = all.indexOf(failed);
+    const others = index < 0 ? all : [...all.slice(index + 1), ...all.slice(0, index)];
     const responsive = others.find((other) => (this.quarantineEnds.get(other) ?? 0) <= now);
     const next = fault === "refusal" ? responsive : (responsive ?? others.at(0));
-    if (next) this.index = this.all.indexOf(next);
+    if (next) this.chosen = next;
   }
 }
 
 /** Parses the certificates once, instead of for each connection. */
 function withSecureContext<T extends TlsOptions>(tls: T): T {
   return { ...tls, secureContext: tls.secureContext ?? createSecureContext(tls) };
+}
+
+/** Names the host in the TLS handshake, unless the application has chosen another name. */
+function withServerName(endpoint: Endpoint): Endpoint {
+  const { socket } = endpoint.options;
+  if (!socket?.tls || !socket.host || isIP(socket.host)) return endpoint;
+  const options = { ...endpoint.options, socket: { servername: socket.host, ...socket } };
+  return { ...endpoint, options };
 }
 
 function parseEndpoint(
@@ -96,11 +152,10 @@ function parseEndpoint(
   if (tls && !isSecure) throw new TypeError("the option tls needs URLs that begin with rediss://");
 
   const host = url.hostname.replace(/^\[|\]$/g, "");
-  const servername = isIP(host) ? undefined : host;
   const tcp = { host, port: Number(url.port || 6379), connectTimeout: CONNECT_TIMEOUT_MS };
   return {
     options: {
-      socket: isSecure ? { servername, ...sharedTls(), ...tcp, tls: true } : tcp,
+      socket: isSecure ? { ...sharedTls(), ...tcp, tls: true } : tcp,
       username: decodeURIComponent(url.username) || username,
       password: decodeURIComponent(url.password) || password,
     },

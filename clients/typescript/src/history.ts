@@ -103,7 +103,8 @@ export function checkComplete(
 
 /** Returns the current versions of streams, in one round trip. */
 export async function readVersions(call: Call, streams: readonly string[]): Promise<bigint[]> {
-  const replies = await call.read(streams.map((stream) => ["ESVER", stream]));
+  const commands = streams.map((stream) => ["ESVER", stream]);
+  const replies = await call.read(commands, { stream: streams[0] });
   return replies.map(versionOf);
 }
 
@@ -132,7 +133,7 @@ export async function scanPage(
   count: number,
 ): Promise<Scan> {
   const command = scanCommand(stream, start, end, count);
-  const [page] = await call.read([[...command, "CONSISTENT"]]);
+  const [page] = await call.read([[...command, "CONSISTENT"]], { stream });
   return {
     version: versionOf(field(page, "last_version")),
     begins: versionOf(field(page, "begins")),

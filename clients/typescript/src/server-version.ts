@@ -1,5 +1,5 @@
 import { isTransient, SierraError } from "./errors.js";
-import type { Link } from "./transport.js";
+import type { Caller, Link } from "./transport.js";
 
 /** The oldest server release that the client works with. A pre-release counts as its release. */
 const MIN_MAJOR = 0;
@@ -9,8 +9,8 @@ const MIN_MINOR = 10;
  * Rejects a server only if it reports an older release. The release stays unknown if the user may
  * not run INFO, or if the server is a development build.
  */
-export async function checkServerVersion(connection: Link): Promise<void> {
-  const info = await connection.send([["INFO", "server"]]).catch((error: unknown) => {
+export async function checkServerVersion(connection: Link, caller?: Caller): Promise<void> {
+  const info = await connection.send([["INFO", "server"]], caller).catch((error: unknown) => {
     if (isTransient(error)) throw error;
   });
   const match = /sierradb_version:((\d+)\.(\d+)\S*)/.exec(String(info));

@@ -124,10 +124,11 @@ export class Snapshots {
   }
 
   private async scanBackward(call: Call, start: string, count: number): Promise<Reply> {
+    const { partitionKey } = this;
     const command = scanCommand(snapshotStreamOf(this.stream), start, "-", count);
-    const [page] = await call.read([
-      [...command, "PARTITION_KEY", this.partitionKey, "CONSISTENT"],
-    ]);
+    const [page] = await call.read([[...command, "PARTITION_KEY", partitionKey, "CONSISTENT"]], {
+      partitionKey,
+    });
     return page;
   }
 
@@ -143,7 +144,8 @@ export class Snapshots {
         expectation(expected),
       ];
       try {
-        await call.write(["EAPPEND", snapshotStreamOf(this.stream), ...event, ...options]);
+        const command = ["EAPPEND", snapshotStreamOf(this.stream), ...event, ...options];
+        await call.write(command, { partitionKey: this.partitionKey });
         mayBeStored = true;
       } catch (error) {
         mayBeStored = error instanceof RetryTimeoutError && error.outcomeUnknown;
@@ -159,7 +161,7 @@ export class Snapshots {
 
   private async isIntact(call: Call, [version, , , , id]: Row): Promise<boolean> {
     const command = scanCommand(this.stream, `${version}`, `${version}`, 1);
-    const [page] = await call.read([[...command, "CONSISTENT"]]);
+    const [page] = await call.read([[...command, "CONSISTENT"]], { stream: this.stream });
     const row = (field(page, "events") as Row[]).at(0);
     return row !== undefined && isEvent(row, BigInt(version), String(id)) && !isErased(row);
   }
@@ -167,7 +169,8 @@ export class Snapshots {
   private async erase(call: Call, version: bigint): Promise<void> {
     const options = ["PARTITION_KEY", this.partitionKey, "EVENT_ID", newEventId()];
     const range = [`${version}`, `${version}`];
-    await call.write(["EERASE", snapshotStreamOf(this.stream), ...range, ...options]);
+    const command = ["EERASE", snapshotStreamOf(this.stream), ...range, ...options];
+    await call.write(command, { partitionKey: this.partitionKey });
   }
 
   /** Runs an action in a call of its own. Warns and returns undefined if the action fails. */

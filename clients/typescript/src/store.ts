@@ -38,6 +38,8 @@ export interface CallOptions {
 }
 
 export interface StoreOptions {
+  /** With `false`, the store uses only the given addresses, and no other nodes of their cluster. */
+  discovery?: boolean;
   /** Parses `data` and `meta`. The default is JSON.parse with a bigint for integers beyond 2^53. */
   parse?: Parser;
   /**
@@ -93,6 +95,7 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /**
    * Connects to the first node that answers. After a failure, the store moves to the next URL.
+   * In a cluster, it also finds the other nodes, and sends appends and reads to the leaders.
    *
    * @example
    * const store = await Store.connect<AccountEvent>(["redis://a:9090", "redis://b:9090"]);
@@ -101,7 +104,8 @@ export class Store<E extends NewEvent = NewEvent> {
     urls: string | readonly string[],
     options: ConnectOptions = {},
   ): Promise<Store<E>> {
-    const store = new Store<E>(new Channel(Endpoints.fromUrls([urls].flat(), options)), options);
+    const endpoints = Endpoints.fromUrls([urls].flat(), options, options.discovery ?? true);
+    const store = new Store<E>(new Channel(endpoints), options);
     try {
       await store.withCall(options, (call) => call.request((connection) => connection.opened));
       return store;
@@ -116,10 +120,13 @@ export class Store<E extends NewEvent = NewEvent> {
   /** @internal */
   constructor(transport: Transport, options: StoreOptions);
   constructor(source: RedisClient | Transport, options: StoreOptions = {}) {
+    checkFlag("discovery", options.discovery);
     checkFlag("tracing", options.tracing);
     this.tracer = options.tracing ? new Tracer() : undefined;
     const isTransport = source instanceof Channel || source instanceof MemoryTransport;
-    this.channel = isTransport ? source : Channel.of(source as RedisClient);
+    this.channel = isTransport
+      ? source
+      : Channel.of(source as RedisClient, options.discovery ?? true);
     this.ownsChannel = isTransport;
     this.parser = options.parse ?? parse;
   }
@@ -217,8 +224,9 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /** Permanently erases a stream's contents and snapshots. Returns the number of events. */
   async erase(stream: string, options: CallOptions = {}): Promise<number> {
-    const command = ["EERASE", toStreamId(stream), "-", "+", "EVENT_ID", newEventId()];
-    const reply = await this.withCall(options, (call) => call.write(command));
+    const id = toStreamId(stream);
+    const command = ["EERASE", id, "-", "+", "EVENT_ID", newEventId()];
+    const reply = await this.withCall(options, (call) => call.write(command, { stream: id }));
     return Number(field(reply, "events"));
   }
 

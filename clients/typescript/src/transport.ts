@@ -1,5 +1,7 @@
 import type { Endpoints } from "./endpoints.js";
+import type { Destination } from "./partition-key.js";
 import type { Command, Reply } from "./protocol.js";
+import type { Membership } from "./routing/topology.js";
 import type { Shortcut } from "./shortcut.js";
 import type { Queues } from "./turns.js";
 
@@ -12,10 +14,35 @@ export interface Link {
   readonly opened: Promise<void>;
   readonly isReady: boolean;
   readonly guardsTransactions: boolean;
+  /** Absent unless the link has connected to a node of a cluster. */
+  readonly membership?: Membership;
   send(commands: readonly Command[], caller?: Caller): Promise<Reply[]>;
   leaveIfSilent(): void;
   onWriteCancelled(): void;
   close(): void;
+}
+
+/** Chooses the link for each attempt of a request. */
+export interface Route {
+  /** Begins an attempt, which `leave` must end. Returns undefined if earlier requests go first. */
+  tryEnter(): Link | undefined;
+  /** Waits before another `tryEnter`. */
+  awaitTurn(): Promise<void>;
+  leave(): void;
+  /** Learns from the reply to the last command of a write. */
+  onWritten(commands: readonly Command[], reply: Reply): void;
+  onFailure(failed: Link): void;
+}
+
+/** Returns a route that always uses the transport's current connection. */
+export function directRoute(transport: Pick<Transport, "connection" | "failOver">): Route {
+  return {
+    tryEnter: () => transport.connection(),
+    awaitTurn: () => Promise.resolve(),
+    leave: () => {},
+    onWritten: () => {},
+    onFailure: (failed) => transport.failOver(failed),
+  };
 }
 
 type ShortcutName = "appendMany" | "divergenceCheck";
@@ -28,6 +55,8 @@ export interface Transport {
   /** Returns the nodes for a method of the store that needs a server. */
   requireServer(method: string): Endpoints;
   connection(): Link;
+  /** Without a destination, the route leads to the current node. */
+  route(destination?: Destination): Route;
   failOver(failed?: Link): void;
   drain(): void;
   disconnect(): void;

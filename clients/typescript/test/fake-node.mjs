@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { createServer as createTlsServer } from "node:tls";
 import { Store } from "sierradb";
 
 export const SILENCE = Symbol("no further replies on this connection");
@@ -65,11 +66,14 @@ export class FakeNode {
   /** The events of every stream. Appends do not change them. */
   rows = [];
 
-  static async start(t, script = {}) {
+  /** `tls` has the server's `cert` and `key`. */
+  static async start(t, script = {}, tls = undefined) {
     const node = new FakeNode();
-    const server = createServer({ noDelay: true }, (socket) => node.#serve(socket, script));
+    const listen = tls ? createTlsServer : createServer;
+    const server = listen({ noDelay: true, ...tls }, (socket) => node.#serve(socket, script));
     await once(server.listen(0, "127.0.0.1"), "listening");
-    node.url = `redis://127.0.0.1:${server.address().port}`;
+    node.address = `127.0.0.1:${server.address().port}`;
+    node.url = `${tls ? "rediss" : "redis"}://${node.address}`;
     node.kill = () => {
       server.close();
       for (const socket of node.sockets) socket.destroy();
@@ -102,7 +106,7 @@ export class FakeNode {
 
   #execute(command, session) {
     const { queued } = session;
-    if (command[0] === "HELLO") session.resp = Number(command[1]);
+    if (command[0] === "HELLO") session.resp = Number(command[1] ?? session.resp);
     if (command[0] === "MULTI") session.queued = [];
     if (!queued) return this.#reply(command);
     if (command[0] !== "EXEC") {

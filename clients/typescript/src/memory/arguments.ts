@@ -1,6 +1,6 @@
 import { SierraError } from "../errors.js";
+import { formatUuid } from "../partition-key.js";
 import type { Command } from "../protocol.js";
-import { formatUuid } from "./keys.js";
 
 const MAX_ARGUMENT_BYTES = 32 * 2 ** 20;
 const MAX_REQUEST_BYTES = 128 * 2 ** 20;

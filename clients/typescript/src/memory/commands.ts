@@ -1,4 +1,5 @@
 // The commands of the in-memory store, in only the forms that this client sends.
+import { defaultKeyOf } from "../partition-key.js";
 import type { Command, Reply } from "../protocol.js";
 import {
   checkSize,
@@ -9,7 +10,7 @@ import {
   parseStreamId,
   parseVersion,
 } from "./arguments.js";
-import { defaultKeyOf, partitionOf } from "./keys.js";
+import { partitionOfKey } from "./keys.js";
 import type { Address, Contents, EventLog, Expectation, LoggedEvent, Step } from "./log.js";
 
 const MAX_DEADLINE_STREAM_BYTES = 245;
@@ -164,12 +165,12 @@ function rowOf(event: LoggedEvent): Reply {
   const contents = event.isErased
     ? [Buffer.from("$erased"), null, null]
     : [name, payload, metadata];
-  return [version, ...contents, id, time, partitionOf(key), sequence];
+  return [version, ...contents, id, time, partitionOfKey(key), sequence];
 }
 
 function replyOf({ key, sequence, version }: LoggedEvent): Reply {
   return Object.entries({
-    partition_id: partitionOf(key),
+    partition_id: partitionOfKey(key),
     partition_sequence: sequence,
     stream_version: version,
   }).flat();

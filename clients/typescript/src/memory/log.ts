@@ -2,7 +2,7 @@ import { SierraError, WrongVersionError } from "../errors.js";
 import { newEventId } from "../events.js";
 import { snapshotStreamOf } from "../snapshot-format.js";
 import { invalidArgument } from "./arguments.js";
-import { partitionOf } from "./keys.js";
+import { partitionOfKey } from "./keys.js";
 
 /** A stream id with its partition key. */
 export interface Address {
@@ -170,7 +170,7 @@ export class EventLog {
   }
 
   private append(write: Append): LoggedEvent {
-    const partition = partitionOf(write.key);
+    const partition = partitionOfKey(write.key);
     const sequence = this.nextSequences.get(partition) ?? 0;
     const events = this.streams.get(streamKeyOf(write)) ?? [];
     const event = { ...write, version: events.length, sequence, time: this.now, isErased: false };
@@ -187,7 +187,7 @@ function streamKeyOf({ key, stream }: Address): string {
 
 /** An id is unique in its partition. A deadline does not reserve the id of its event. */
 function idKeyOf({ kind, key, id }: Write): string {
-  return `${kind} ${partitionOf(key)} ${id}`;
+  return `${kind} ${partitionOfKey(key)} ${id}`;
 }
 
 function isMet({ expected }: Expectation, version: number): boolean {

@@ -1,7 +1,7 @@
 import { SierraError } from "../errors.js";
 import type { Command, Reply } from "../protocol.js";
 import { Shortcut } from "../shortcut.js";
-import type { Link, Transport } from "../transport.js";
+import { directRoute, type Link, type Route, type Transport } from "../transport.js";
 import type { Queues } from "../turns.js";
 import { execute } from "./commands.js";
 import type { EventLog } from "./log.js";
@@ -28,6 +28,10 @@ export class MemoryTransport implements Transport, Link {
 
   connection(): Link {
     return this;
+  }
+
+  route(): Route {
+    return directRoute(this);
   }
 
   async send(commands: readonly Command[]): Promise<Reply[]> {
