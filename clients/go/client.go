@@ -19,10 +19,13 @@ const pingTimeout = 250 * time.Millisecond
 //
 // Given a [*redis.Client], the store opens its own connections with the client's options and pipeline hooks, and works
 // until the store or the client is closed. Any other implementation carries the store's requests itself, with its own
-// pool and timeouts.
-func New(client redis.Cmdable) *Store {
+// pool and timeouts, and without routing.
+func New(client redis.Cmdable) *Store { return Options{}.New(client) }
+
+// storeOf returns the store of [New], without a tracer.
+func storeOf(client redis.Cmdable, discovers bool) *Store {
 	if client, ok := client.(*redis.Client); ok {
-		store := newStore(clusterOf(client))
+		store := newStore(clusterOf(client, discovers))
 		store.origin = client
 		return store
 	}
@@ -31,23 +34,26 @@ func New(client redis.Cmdable) *Store {
 	return newStore(newCluster(0, &node{open: open}))
 }
 
-// clientClusters maps a weak.Pointer[redis.Client] to a *cluster. The stores of one client share their connections,
-// because an application may call New for each request, and never call Close.
+// clientClusters maps a clusterKey to a *cluster. The stores of one client share their connections, because an
+// application may call New for each request, and never call Close.
 var clientClusters sync.Map
 
-func clusterOf(client *redis.Client) *cluster {
-	key, options := weak.Make(client), *client.Options()
-	gate := newHandshakeGate()
-	open := func(block time.Duration) connection {
-		s := newSocket(&options, block, gate)
-		s.origin = key
-		return s
-	}
-	shared, loaded := clientClusters.LoadOrStore(key, newCluster(options.PoolSize, &node{open: open}))
+type clusterKey struct {
+	client    weak.Pointer[redis.Client]
+	discovers bool
+}
+
+func clusterOf(client *redis.Client, discovers bool) *cluster {
+	key := clusterKey{client: weak.Make(client), discovers: discovers}
+	listed := newNode(*client.Options())
+	listed.origin = key.client
+	own := newCluster(listed.settings.PoolSize, listed)
+	own.discovers = discovers
+	shared, loaded := clientClusters.LoadOrStore(key, own)
 	if !loaded {
 		runtime.AddCleanup(client, func(c *cluster) {
 			clientClusters.Delete(key)
-			c.closeIdle(c.nodes...)
+			c.closeIdle(c.allNodes()...)
 		}, shared.(*cluster))
 	}
 	return shared.(*cluster)

@@ -7,9 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 )
 
 const (
@@ -21,66 +20,83 @@ const (
 	connectionsPerProcessor = 10
 )
 
-// A cluster chooses the node for each request, and keeps the idle connections.
+// A cluster chooses the node for each request, and keeps the idle connections. This file has the pools and the
+// failover, membership.go the known nodes, and routing.go the leaders.
 type cluster struct {
-	nodes []*node
-	slots chan struct{} // has an element for each pooled connection in use
+	poolSize   int          // for each node
+	discovers  bool         // whether the store may use addresses that are not listed
+	isCluster  atomic.Bool  // false until a listed address has led to a node of a cluster
+	partitions atomic.Int64 // the length of leaders
+	refreshes  refreshSchedule
 
 	appendMany, divergenceCheck shortcut
 	turns                       *turnQueues
 	snapshotWarnings            sync.Map // has a key for each snapshotWarning that has been logged
 
-	mu      sync.Mutex
-	current int // index into nodes
+	mu        sync.Mutex
+	nodes     []*node // the listed nodes come first
+	current   *node   // gets all requests that have no better route
+	clusterID string
+	reported  map[int]reportedNode // of the last topology
+	leaders   []int                // node indexes, by partition
+	targets   map[int]*node        // the nodes to which requests may be routed, by index
 }
 
-// A node is one address of a cluster.
-type node struct {
-	open func(block time.Duration) connection
-
-	// Guarded by cluster.mu.
-	idle         []connection
-	silence      time.Duration // for how long abandoned requests have waited since the last reply
-	countedUntil time.Time     // the last reply or abandoned request
-	avoidUntil   time.Time
+func newCluster(poolSize int, listed ...*node) *cluster {
+	c := &cluster{
+		poolSize: positiveOr(poolSize, connectionsPerProcessor*runtime.GOMAXPROCS(0)),
+		turns:    newTurnQueues(),
+		current:  listed[0],
+		targets:  map[int]*node{},
+	}
+	for _, n := range listed {
+		c.add(n)
+	}
+	return c
 }
 
-func newNode(settings redis.Options) *node {
-	gate := newHandshakeGate()
-	return &node{open: func(block time.Duration) connection { return newSocket(&settings, block, gate) }}
+// add makes a new node part of the cluster. The caller holds c.mu if the cluster is in use.
+func (c *cluster) add(n *node) {
+	n.slots = make(chan struct{}, c.poolSize)
+	n.greeted = func(g greeting) { c.greeted(n, g) }
+	c.nodes = append(c.nodes, n)
 }
 
-func newCluster(poolSize int, nodes ...*node) *cluster {
-	poolSize = positiveOr(poolSize, connectionsPerProcessor*runtime.GOMAXPROCS(0))
-	return &cluster{nodes: nodes, slots: make(chan struct{}, poolSize), turns: newTurnQueues()}
+func (c *cluster) allNodes() []*node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.nodes)
 }
 
 func (c *cluster) currentNode() *node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.nodes[c.current]
+	return c.current
 }
 
-// take returns an idle or new connection to the current node.
-func (c *cluster) take() (*node, connection) {
+// take returns an idle or new connection to a node.
+func (c *cluster) take(n *node) connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n := c.nodes[c.current]
 	if len(n.idle) == 0 {
-		return n, n.open(0)
+		return n.open(0)
 	}
 	last := len(n.idle) - 1
 	conn := n.idle[last]
 	n.idle = slices.Delete(n.idle, last, last+1)
-	return n, conn
+	return conn
 }
 
 // put returns a connection from take.
 func (c *cluster) put(n *node, conn connection) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !conn.isClosed() {
+	isRetired := n.isRetired
+	if !isRetired && !conn.isClosed() {
 		n.idle = append(n.idle, conn)
+	}
+	c.mu.Unlock()
+	if isRetired {
+		conn.close()
 	}
 }
 
@@ -91,6 +107,7 @@ func (c *cluster) replied(n *node, err error) {
 	n.silence, n.countedUntil, n.avoidUntil = 0, time.Now(), time.Time{}
 	if isRetryable(err) {
 		c.moveFrom(n)
+		c.refreshes.hasten()
 	}
 }
 
@@ -102,9 +119,9 @@ func (c *cluster) disconnected(n *node, err error) {
 	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
 		n.avoidUntil = time.Now().Add(quarantine)
 	}
-	if !c.moveFrom(n) {
-		c.current = (c.current + 1) % len(c.nodes) // a quarantined node may have recovered
-	}
+	c.withdraw(n)
+	c.leave(n)
+	c.refreshes.hasten()
 }
 
 // abandoned records a request whose caller gave up. Otherwise, callers with short deadlines would never fail over.
@@ -126,27 +143,50 @@ func (c *cluster) lagged(n *node) {
 	c.moveFrom(n)
 }
 
-// avoids reports whether the store has left a node because of its silence.
+// avoids reports whether the store has left a node because of its silence, or has dropped the node.
 func (c *cluster) avoids(n *node) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.nodes[c.current] != n && time.Now().Before(n.avoidUntil)
+	return n.isRetired || (c.current != n && time.Now().Before(n.avoidUntil))
 }
 
-// moveFrom moves to the next node that is not quarantined, unless another request has already left the failed node. It
-// reports whether the failed node has been left. The caller holds c.mu.
+// moveFrom moves to the next node that may work, unless another request has already left the failed node. It reports
+// whether the failed node has been left. The caller holds c.mu.
 func (c *cluster) moveFrom(failed *node) bool {
-	if c.nodes[c.current] != failed {
-		return true
+	return c.current != failed || c.moveToNext(c.mayWork)
+}
+
+// leave is like moveFrom, but falls back to any listed node, which may have recovered. The caller holds c.mu.
+func (c *cluster) leave(failed *node) {
+	if !c.moveFrom(failed) {
+		c.moveToNext((*node).isListed)
 	}
-	for step := 1; step < len(c.nodes); step++ {
-		next := (c.current + step) % len(c.nodes)
-		if time.Now().After(c.nodes[next].avoidUntil) {
-			c.current = next
-			return true
-		}
+}
+
+func (c *cluster) moveToNext(accepts func(*node) bool) bool {
+	others := c.nodesAfter(c.current)
+	next := slices.IndexFunc(others, accepts)
+	if next >= 0 {
+		c.current = others[next]
 	}
-	return false
+	return next >= 0
+}
+
+// mayWork accepts a listed node unless there is evidence against it. The caller holds c.mu.
+func (c *cluster) mayWork(n *node) bool {
+	if time.Now().Before(n.avoidUntil) {
+		return false
+	}
+	if !n.isListed() {
+		return c.isHealthy(n)
+	}
+	return n.isBalanced || !n.greeting.isNode || !c.isDown(n.greeting.index)
+}
+
+// nodesAfter returns the other nodes in the order of the failover. The caller holds c.mu.
+func (c *cluster) nodesAfter(n *node) []*node {
+	i := slices.Index(c.nodes, n)
+	return slices.Concat(c.nodes[i+1:], c.nodes[:i])
 }
 
 func (c *cluster) closeIdle(nodes ...*node) {

@@ -47,10 +47,11 @@ func (tx *Tx) appendMany() (committed, error) {
 	if read.exists {
 		words = append(words, "IF_EXISTS")
 	}
-	reply, err := tx.store.write(tx.ctx, words)
+	reply, err := tx.store.write(tx.ctx, routeToKey(read.key), words)
 	if err != nil {
 		return committed{}, err
 	}
+	tx.store.cluster.appended(reply)
 	var d decoder
 	events := d.tuple(d.field(reply, "events"), len(tx.writes))
 	version := d.integer(d.field(events[len(events)-1], "stream_version"))

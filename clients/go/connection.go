@@ -41,23 +41,30 @@ type socket struct {
 	multi  multiGuard
 	origin weak.Pointer[redis.Client] // the client of New, whose hooks see the requests
 
+	lifetime context.Context // ends with close
+	end      context.CancelFunc
+
 	gate   *handshakeGate
 	inGate atomic.Bool
 }
 
 // newSocket returns a socket that connects on first use, and whose commands block for at most the given time.
-func newSocket(settings *redis.Options, block time.Duration, gate *handshakeGate) *socket {
-	s := &socket{gate: gate}
+func newSocket(n *node, block time.Duration, gate *handshakeGate) *socket {
+	s := &socket{gate: gate, origin: n.origin}
+	s.lifetime, s.end = context.WithCancel(context.Background())
+	settings := &n.settings
 	options := socketOptions(settings)
 	options.ReadTimeout += block
 
-	dial := settings.Dialer
-	if dial == nil {
-		dial = redis.NewDialer(options)
-	}
 	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
 		s.ready.Store(false)
-		return dial(ctx, network, address)
+		ctx, cancel := withEndOf(ctx, s.lifetime) // go-redis dials in a goroutine that outlives the request
+		defer cancel()
+		conn, err := n.dial(ctx, network, address)
+		if err != nil {
+			return failedConn{err}, nil
+		}
+		return conn, nil
 	}
 	options.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
 		if settings.OnConnect != nil {
@@ -74,8 +81,22 @@ func newSocket(settings *redis.Options, block time.Duration, gate *handshakeGate
 		return nil
 	}
 	s.client = redis.NewClient(options)
+	s.client.AddHook(greetingHook{n.greeted})
 	return s
 }
+
+// A failedConn reports the error of a dial on first use. If the dial itself failed, go-redis would log each probe of an
+// unreachable address, and dial again in a goroutine that outlives the socket.
+type failedConn struct{ err error }
+
+func (c failedConn) Read([]byte) (int, error)       { return 0, c.err }
+func (c failedConn) Write([]byte) (int, error)      { return 0, c.err }
+func (failedConn) Close() error                     { return nil }
+func (failedConn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
+func (failedConn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
+func (failedConn) SetDeadline(time.Time) error      { return nil }
+func (failedConn) SetReadDeadline(time.Time) error  { return nil }
+func (failedConn) SetWriteDeadline(time.Time) error { return nil }
 
 // socketOptions copies the settings that concern one connection. Pooling and retrying are the store's job.
 func socketOptions(settings *redis.Options) *redis.Options {
@@ -159,6 +180,7 @@ func (s *socket) guard() *multiGuard { return &s.multi }
 func (s *socket) close() {
 	if !s.closed.Swap(true) {
 		_ = s.client.Close() // nothing depends on a clean disconnect
+		s.end()
 	}
 }
 

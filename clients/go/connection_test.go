@@ -24,6 +24,18 @@ import (
 
 const appendedRESP = "%3\r\n+stream_version\r\n:0\r\n+partition_id\r\n:0\r\n+partition_sequence\r\n:0"
 
+var defaultReplies = map[string]string{
+	"HELLO":   "%0",
+	"INFO":    "+sierradb_version:0.10.0",
+	"EAPPEND": appendedRESP,
+	"EXEC":    "*2\r\n+OK\r\n" + appendedRESP,
+	"ESVER":   "_",
+	"ESCAN": "%6\r\n+has_more\r\n#f\r\n+events\r\n*0\r\n+begins\r\n:0\r\n" +
+		"+first_version\r\n_\r\n+last_version\r\n_\r\n+partition_key\r\n+key",
+	"EMAPPEND": "%3\r\n+events\r\n*1\r\n" + appendedRESP + "\r\n+partition_id\r\n:0\r\n+last_partition_sequence\r\n:0",
+	"EFEED":    "",
+}
+
 // A fakeServer answers each command name with a fixed reply. The empty reply is silence.
 type fakeServer struct {
 	address      string
@@ -41,18 +53,8 @@ func startServer(t *testing.T, config *tls.Config, replies map[string]string) *f
 	}
 	t.Cleanup(func() { listener.Close() })
 	server := &fakeServer{
-		address: listener.Addr().String(),
-		replies: map[string]string{
-			"HELLO":   "%0",
-			"INFO":    "+sierradb_version:0.10.0",
-			"EAPPEND": appendedRESP,
-			"EXEC":    "*2\r\n+OK\r\n" + appendedRESP,
-			"ESVER":   "_",
-			"ESCAN": "%6\r\n+has_more\r\n#f\r\n+events\r\n*0\r\n+begins\r\n:0\r\n" +
-				"+first_version\r\n_\r\n+last_version\r\n_\r\n+partition_key\r\n+key",
-			"EMAPPEND": "%3\r\n+events\r\n*1\r\n" + appendedRESP + "\r\n+partition_id\r\n:0\r\n+last_partition_sequence\r\n:0",
-			"EFEED":    "",
-		},
+		address:      listener.Addr().String(),
+		replies:      maps.Clone(defaultReplies),
 		silenced:     make(chan struct{}, 100),
 		disconnected: make(chan struct{}, 100),
 	}
@@ -198,6 +200,15 @@ func TestSocketTimeoutMovesToTheNextURL(t *testing.T) {
 	must(store.Append(t.Context(), "a", Any, added))
 	equal(t, working.connections.Load(), 1)
 	equal(t, store.cluster.nodes[0].avoidUntil.IsZero(), false)
+}
+
+func TestFailedDialKeepsItsCause(t *testing.T) {
+	n := newNode(redis.Options{Dialer: func(context.Context, string, string) (net.Conn, error) {
+		return nil, os.ErrDeadlineExceeded
+	}})
+	_, err := n.open(0).roundTrip(t.Context(), []command{{"PING"}})
+	errorIs(t, err, os.ErrDeadlineExceeded)
+	equal(t, classify(err), temporary)
 }
 
 func TestCloseEndsCallsAndConnections(t *testing.T) {

@@ -9,7 +9,8 @@
 //   - [Store.Follow] yields the events of all streams.
 //   - [Store.Work] handles events as a member of a consumer group.
 //
-// [Options] enables tracing. The package sierradbtest has an in-memory store for tests.
+// [Options] enables tracing, and disables the discovery of nodes.
+// The package sierradbtest has an in-memory store for tests.
 //
 // # Retries
 //

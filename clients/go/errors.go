@@ -192,6 +192,12 @@ func hasCode(err error, code string) bool {
 	return ok && reply.Code == code
 }
 
+// isAccessDenied reports whether a node has rejected the user, and has therefore executed nothing.
+func isAccessDenied(err error) bool {
+	reply, ok := err.(*Error) // a wrapped rejection has followed an unknown outcome
+	return ok && (reply.Code == "NOAUTH" || reply.Code == "NOPERM" || reply.Code == "WRONGPASS")
+}
+
 func isConflict(err error) bool {
 	_, ok := errors.AsType[*WrongVersionError](err)
 	return ok

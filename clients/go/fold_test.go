@@ -58,8 +58,6 @@ func (c *callCounter) evolve(count int, _ Event) (int, error) {
 }
 
 // optionalField returns an entry of a map, or nil.
-func optionalField(reply any, key string) any { return new(decoder).field(reply, key) }
-
 // snapshotNames returns the names of the events in the stream of snapshots.
 func (f fixture) snapshotNames() string {
 	key := optionalField(must(f.query(f.ctx, command{"ESCAN", f.stream, 0, 0, "CONSISTENT"}))[0], "partition_key")

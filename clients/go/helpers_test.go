@@ -95,6 +95,9 @@ func countAndAppend(stream string) func(*Tx) (int, error) {
 type script func(ctx context.Context, request string) ([]any, error)
 
 func scriptedStore(scripts ...script) *Store {
+	if len(scripts) == 0 {
+		scripts = []script{func(_ context.Context, request string) ([]any, error) { panic("unexpected " + request) }}
+	}
 	var nodes []*node
 	for _, each := range scripts {
 		nodes = append(nodes, &node{open: func(time.Duration) connection { return &scriptedConnection{script: each} }})

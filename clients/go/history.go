@@ -84,8 +84,9 @@ func (s *Store) updateInSteps(ctx context.Context, pending []*history, afterPage
 		h.resume()
 	}
 	asked := s.cluster.currentNode()
+	r := routeToStreams(mapSlice(pending, func(h *history) string { return h.stream })...)
 	for waits := 0; len(pending) > 0; {
-		pages, err := s.scan(ctx, pending)
+		pages, err := s.scan(ctx, r, pending)
 		if err != nil {
 			return err
 		}
@@ -104,6 +105,7 @@ func (s *Store) updateInSteps(ctx context.Context, pending []*history, afterPage
 		}
 
 		if mustWait {
+			r = unrouted
 			if err := backOff(ctx, waits, errLagging); err != nil {
 				return &RetryTimeoutError{cause: err}
 			}
@@ -253,7 +255,7 @@ func (s *Store) currentVersions(ctx context.Context, streams []string) (map[stri
 	for i, stream := range streams {
 		commands[i] = command{"ESVER", stream}
 	}
-	replies, err := s.query(ctx, commands...)
+	replies, err := s.queryAt(ctx, routeToStreams(streams...), commands...)
 	if err != nil {
 		return nil, err
 	}

@@ -26,22 +26,35 @@ func (d *decoder) fail(expected string, reply any) {
 	}
 }
 
-// field returns an entry of a map, which RESP2 sends as a flat array.
 func (d *decoder) field(reply any, key string) any {
+	value, ok := lookUp(reply, key)
+	if !ok {
+		d.fail("a map with "+key, reply)
+	}
+	return value
+}
+
+// optionalField returns nil if a map lacks the entry.
+func optionalField(reply any, key string) any {
+	value, _ := lookUp(reply, key)
+	return value
+}
+
+// lookUp returns an entry of a map, which RESP2 sends as a flat array.
+func lookUp(reply any, key string) (value any, ok bool) {
 	switch entries := reply.(type) {
 	case map[any]any:
-		if value, ok := entries[key]; ok {
-			return value
-		}
+		value, ok = entries[key]
+	case map[string]any:
+		value, ok = entries[key]
 	case []any:
 		for i := 0; i+1 < len(entries); i += 2 {
 			if entries[i] == key {
-				return entries[i+1]
+				return entries[i+1], true
 			}
 		}
 	}
-	d.fail("a map with "+key, reply)
-	return nil
+	return value, ok
 }
 
 func (d *decoder) array(reply any) []any {

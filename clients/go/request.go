@@ -15,7 +15,16 @@ const (
 
 // query sends commands that change nothing, in one round trip, until they succeed or ctx ends.
 func (s *Store) query(ctx context.Context, commands ...command) ([]any, error) {
-	return retryRead(ctx, func() ([]any, error) { return s.sendPooled(ctx, commands) })
+	return s.queryAt(ctx, unrouted, commands...)
+}
+
+// queryAt is like query, for commands that concern one partition. Only the first attempt follows the route.
+func (s *Store) queryAt(ctx context.Context, r route, commands ...command) ([]any, error) {
+	return retryRead(ctx, func() ([]any, error) {
+		replies, err := s.sendRouted(ctx, r, commands)
+		r = unrouted
+		return replies, err
+	})
 }
 
 // retryRead repeats a request that stores no events of the caller, until the request succeeds or ctx ends.
@@ -35,15 +44,17 @@ func retryRead(ctx context.Context, send func() ([]any, error)) ([]any, error) {
 	}
 }
 
-// write sends an idempotent command or transaction until it succeeds or ctx ends, and returns the last reply.
-func (s *Store) write(ctx context.Context, commands ...command) (any, error) {
-	return s.resumeWrite(ctx, false, commands)
+// write sends an idempotent command or transaction until it succeeds or ctx ends, and returns the last reply. Only
+// the first attempt follows the route.
+func (s *Store) write(ctx context.Context, r route, commands ...command) (any, error) {
+	return s.resumeWrite(ctx, r, false, commands)
 }
 
 // resumeWrite is like write, for events that another command may have stored already.
-func (s *Store) resumeWrite(ctx context.Context, mayBeStored bool, commands []command) (any, error) {
+func (s *Store) resumeWrite(ctx context.Context, r route, mayBeStored bool, commands []command) (any, error) {
 	for attempt := 0; ; attempt++ {
-		replies, err := s.sendPooled(ctx, commands)
+		replies, err := s.sendRouted(ctx, r, commands)
+		r = unrouted
 		if err == nil {
 			return replies[len(replies)-1], nil
 		}
@@ -88,21 +99,35 @@ func sleep(ctx context.Context, duration time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// sendPooled makes one attempt on a connection of the pool.
-func (s *Store) sendPooled(ctx context.Context, commands []command) ([]any, error) {
-	select {
-	case s.cluster.slots <- struct{}{}:
-		defer func() { <-s.cluster.slots }()
-	case <-ctx.Done():
-		return nil, &connectionError{cause: ctx.Err()}
+// sendToCurrent makes one attempt at the current node.
+func (s *Store) sendToCurrent(ctx context.Context, commands []command) ([]any, error) {
+	for {
+		n := s.cluster.currentNode()
+		if err := n.acquireSlot(ctx); err != nil {
+			return nil, err
+		}
+		if n == s.cluster.currentNode() { // the node may have failed during the wait
+			defer n.releaseSlot()
+			return s.sendPooled(ctx, n, commands)
+		}
+		n.releaseSlot()
 	}
-	n, conn := s.cluster.take()
+}
+
+// sendPooled makes one attempt on a connection of a node's pool. The caller holds a slot of the node.
+func (s *Store) sendPooled(ctx context.Context, n *node, commands []command) ([]any, error) {
+	conn := s.cluster.take(n)
 	replies, err := s.send(ctx, n, conn, commands)
+	s.put(n, conn)
+	return replies, err
+}
+
+// put returns a connection to the pool, which a closed store leaves empty.
+func (s *Store) put(n *node, conn connection) {
 	s.cluster.put(n, conn)
 	if s.isClosed() {
 		s.cluster.closeIdle(n)
 	}
-	return replies, err
 }
 
 // send makes one attempt on the given connection, which ends with the store.
@@ -138,6 +163,7 @@ func (s *Store) attempt(ctx context.Context, n *node, conn connection, commands 
 	default:
 		s.cluster.disconnected(n, err)
 	}
+	s.refreshIfDue()
 	return replies, err
 }
 

@@ -180,6 +180,6 @@ func TestCancelledCallKeepsANodeThatAnswersOthers(t *testing.T) {
 		c := scriptedStore(healthy, healthy).cluster
 		c.replied(c.nodes[0], nil)
 		c.abandoned(c.nodes[0], 2*abandonedSilence)
-		equal(t, c.current, 0)
+		equal(t, c.current == c.nodes[0], true)
 	})
 }

@@ -12,12 +12,12 @@ type scanPage struct {
 }
 
 // scan reads the next page of each history in one round trip.
-func (s *Store) scan(ctx context.Context, histories []*history) ([]scanPage, error) {
+func (s *Store) scan(ctx context.Context, r route, histories []*history) ([]scanPage, error) {
 	commands := make([]command, len(histories))
 	for i, h := range histories {
 		commands[i] = append(h.scanCommand(), "CONSISTENT")
 	}
-	replies, err := s.query(ctx, commands...)
+	replies, err := s.queryAt(ctx, r, commands...)
 	if err != nil {
 		return nil, err
 	}

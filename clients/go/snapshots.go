@@ -103,7 +103,7 @@ func (c *snapshotCache[S]) find(ctx context.Context) (*snapshot[S], error) {
 	var from any = "+"
 	for examined, count := 0, 1; count > 0; count = maxSnapshotsExamined - examined {
 		words := command{"ESCAN", c.stream, from, "-", "PARTITION_KEY", c.key, "COUNT", count}
-		replies, err := c.store.query(ctx, append(words, recordFields...))
+		replies, err := c.store.queryAt(ctx, routeToKey(c.key), append(words, recordFields...))
 		if err != nil {
 			return nil, err
 		}
@@ -147,7 +147,8 @@ func (c *snapshotCache[S]) parse(r record) *snapshot[S] {
 
 // loadKey asks for the partition key with which the stream's events were stored.
 func (c *snapshotCache[S]) loadKey(ctx context.Context) error {
-	replies, err := c.store.query(ctx, command{"ESCAN", c.head.stream, "+", "-", "COUNT", 1, "FIELDS", 1, "partition_key"})
+	words := command{"ESCAN", c.head.stream, "+", "-", "COUNT", 1, "FIELDS", 1, "partition_key"}
+	replies, err := c.store.queryAt(ctx, routeToStreams(c.head.stream), words)
 	if err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ func (c *snapshotCache[S]) append(ctx context.Context, payload []byte) (int64, e
 		return Empty, err
 	}
 	// A deleted stream of snapshots looks empty, but continues its versions.
-	replies, err := c.store.query(ctx, command{"ESVER", c.stream, "PARTITION_KEY", c.key})
+	replies, err := c.store.queryAt(ctx, routeToKey(c.key), command{"ESVER", c.stream, "PARTITION_KEY", c.key})
 	if err != nil {
 		return Empty, err
 	}
@@ -207,10 +208,11 @@ func (c *snapshotCache[S]) append(ctx context.Context, payload []byte) (int64, e
 		return Empty, err
 	}
 	w.expected = c.newest
-	reply, err := c.store.write(ctx, append(w.command(), "PARTITION_KEY", c.key))
+	reply, err := c.store.write(ctx, routeToKey(c.key), append(w.command(), "PARTITION_KEY", c.key))
 	timeout, timedOut := errors.AsType[*RetryTimeoutError](err)
 	switch {
 	case err == nil:
+		c.store.cluster.appended(reply)
 		return d.integer(d.field(reply, "stream_version")), d.err
 	case timedOut && timeout.OutcomeUnknown:
 		return previous + 1, err
@@ -237,7 +239,7 @@ func (c *snapshotCache[S]) isHeadIntact(ctx context.Context) (bool, error) {
 // erase erases one snapshot, if the user may do so.
 func (c *snapshotCache[S]) erase(ctx context.Context, version int64) {
 	words := command{"EERASE", c.stream, version, version, "PARTITION_KEY", c.key, "EVENT_ID", newUUID()}
-	if _, err := c.store.write(ctx, words); err != nil {
+	if _, err := c.store.write(ctx, routeToKey(c.key), words); err != nil {
 		const problem = "cannot erase a snapshot of erased events: erase the stream again"
 		warnOfSnapshots[S](context.WithoutCancel(ctx), c.store, c.head.stream, problem, err)
 	}

@@ -2,7 +2,7 @@ package sierradb
 
 import (
 	"context"
-	"strings"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -21,44 +21,23 @@ type Store struct {
 	end      context.CancelFunc
 	workers  *workerRegistry
 
+	background sync.RWMutex // each background task holds a read lock
+
 	tracer     Tracer // or nil
 	isInMemory bool
 }
 
 // Connect returns a store for one or more nodes of a cluster. The store connects on first use, and moves to the next
-// node after an error or silence.
+// node after an error or silence. In a cluster, it discovers the other nodes, and sends appends and reads to the leader
+// of their partition.
 //
 // A URL has the form redis://user:password@host:port, or rediss:// for TLS. It accepts the parameters of
 // [redis.ParseURL], such as pool_size and read_timeout.
-func Connect(urls ...string) (*Store, error) {
-	nodes := make([]*redis.Options, len(urls))
-	for i, text := range urls {
-		options, err := redis.ParseURL(strings.TrimSpace(text))
-		// A password with an unescaped character ends up in the path, the query or the fragment, which errors quote.
-		if err != nil || strings.Contains(text, "#") {
-			return nil, invalidArgument("URL %d is invalid: expected redis[s]://[user:password@]host:port, "+
-				"with a percent-encoded password and only the parameters of go-redis", i+1)
-		}
-		nodes[i] = options
-	}
-	return ConnectWith(nodes...)
-}
+func Connect(urls ...string) (*Store, error) { return Options{}.Connect(urls...) }
 
 // ConnectWith is like [Connect], for settings that a URL cannot express, such as a private certificate authority. The
-// PoolSize of the first node limits the store's concurrent requests. Options for retries are ignored.
-func ConnectWith(options ...*redis.Options) (*Store, error) {
-	if len(options) == 0 {
-		return nil, invalidArgument("a store needs at least one address")
-	}
-	nodes := make([]*node, len(options))
-	for i, settings := range options {
-		if settings == nil {
-			return nil, invalidArgument("the options of node %d are nil", i+1)
-		}
-		nodes[i] = newNode(*settings)
-	}
-	return newStore(newCluster(options[0].PoolSize, nodes...)), nil
-}
+// PoolSize of the first node limits the concurrent requests to each node. Options for retries are ignored.
+func ConnectWith(options ...*redis.Options) (*Store, error) { return Options{}.ConnectWith(options...) }
 
 func newStore(c *cluster) *Store {
 	lifetime, end := context.WithCancel(context.Background())
@@ -71,12 +50,13 @@ func newStore(c *cluster) *Store {
 func (s *Store) Close() error {
 	s.workers.stopAndWait()
 	s.disconnect()
+	s.awaitBackground()
 	return nil
 }
 
 func (s *Store) disconnect() {
 	s.end()
-	s.cluster.closeIdle(s.cluster.nodes...)
+	s.cluster.closeIdle(s.cluster.allNodes()...)
 }
 
 // closeWithClient closes the store if the client of New has been closed.
@@ -194,7 +174,7 @@ func (s *Store) read(ctx context.Context, wanted selection) ([]Event, error) {
 // Erase permanently erases the contents of a stream's events and snapshots, and returns the number of events.
 func (s *Store) Erase(ctx context.Context, stream string) (int64, error) {
 	// With an id, a retry erases no event that was appended after the first attempt.
-	reply, err := s.write(ctx, command{"EERASE", stream, "-", "+", "EVENT_ID", newUUID()})
+	reply, err := s.write(ctx, routeToStreams(stream), command{"EERASE", stream, "-", "+", "EVENT_ID", newUUID()})
 	if err != nil {
 		return 0, err
 	}

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"example.invalid/owner/sierradb.git/clients/go/internal/keys"
 )
 
 // A write is an encoded append or deadline. Its id makes retries idempotent.
@@ -46,8 +48,7 @@ func newUUID() string {
 	rand.Read(id[6:])
 	id[6] = id[6]&0x0f | 0x70 // version 7
 	id[8] = id[8]&0x3f | 0x80 // variant of RFC 9562
-	digits := hex.EncodeToString(id[:])
-	return digits[:8] + "-" + digits[8:12] + "-" + digits[12:16] + "-" + digits[16:20] + "-" + digits[20:]
+	return keys.WithHyphens(hex.EncodeToString(id[:]))
 }
 
 func (w write) isAppend() bool { return w.due == "" }
@@ -122,7 +123,7 @@ func (s *Store) resumeCommit(
 		commands = slices.Concat([]command{{"MULTI"}}, commands, []command{{"EXEC"}})
 	}
 
-	reply, err := s.resumeWrite(ctx, mayBeStored, commands)
+	reply, err := s.resumeWrite(ctx, routeToStreams(writes[0].stream), mayBeStored, commands)
 	if err != nil {
 		return committed{}, err
 	}
@@ -135,6 +136,7 @@ func (s *Store) resumeCommit(
 	stored := nothingCommitted()
 	for i, w := range writes {
 		if w.isAppend() {
+			s.cluster.appended(replies[i])
 			stored.versions[w.stream] = d.integer(d.field(replies[i], "stream_version"))
 			stored.last.Partition = d.integer(d.field(replies[i], "partition_id"))
 			stored.last.Sequence = d.integer(d.field(replies[i], "partition_sequence"))

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"example.invalid/owner/sierradb.git/clients/go/internal/keys"
 )
 
 const (
@@ -222,7 +224,7 @@ func (s *server) fireDeadlines() {
 	for _, d := range due {
 		p := s.partitionOf(d.stream.key)
 		if p.events[d.id] != nil { // another event has taken the id
-			d.id = nameBasedUUID(fmt.Sprint(d.id, p.nextSequence))
+			d.id = keys.OfName(fmt.Sprint(d.id, p.nextSequence))
 		}
 		d.kind, d.due = appendEvent, dueTime{}
 		s.store(d.write, d.millis)
