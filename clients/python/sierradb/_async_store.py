@@ -24,6 +24,7 @@ from ._projection import Projection, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
 from ._reset import Reset, ResetOptions
+from ._router import Router
 from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import AsyncTransaction, run_async_decision
@@ -37,13 +38,13 @@ class AsyncStore(BaseStore):
 
     _is_async = True
 
-    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False) -> None:
+    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False, discovery: bool = True) -> None:
         """Copies the connection settings of a client, which the store neither uses nor changes."""
         if not isinstance(redis, Redis):
             raise TypeError(
                 "AsyncStore needs a client of redis.asyncio: use Store, or pass a URL to AsyncStore.connect"
             )
-        super().__init__([Endpoint.of_client(redis)], timeout, tracing)
+        super().__init__(Router([Endpoint.of_client(redis)], discovers=discovery), timeout, tracing)
 
     async def __aenter__(self) -> Self:
         return self

@@ -1,4 +1,4 @@
-"""Retries and failover."""
+"""Routing, retries and failover."""
 
 import logging
 import random
@@ -11,8 +11,10 @@ import redis
 from ._connection import Connection
 from ._deadline import Deadline
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError, is_outcome_unknown, is_retryable, translate
+from ._node import Node
 from ._pool import Pool
 from ._protocol import EXEC, MULTI, Command, Reply
+from ._router import SUSPICIOUS_SILENCE_SECONDS
 from ._turns import Contender
 
 log = logging.getLogger("sierradb")
@@ -20,6 +22,7 @@ log = logging.getLogger("sierradb")
 BLOCK_MILLIS = 500  # how long the server holds the poll of a consumer
 _FIRST_BACKOFF_SECONDS = 0.01
 _MAX_BACKOFF_SECONDS = 0.5
+_NODE_FAILURES = ("CONNECTION", "NOAUTH", "WRONGPASS")
 
 
 class Call:
@@ -27,6 +30,8 @@ class Call:
 
     A failed request is repeated on the next node. Other calls follow only if that node answers or the first node is
     unreachable, so an error that all nodes report does not disturb them.
+
+    A request for streams goes to their leader. After an error there, the call continues as if it had no route.
     """
 
     def __init__(self, pool: Pool, deadline: Deadline, *, is_consumer: bool = False) -> None:
@@ -35,10 +40,12 @@ class Call:
         self.tracing = pool.tracing
         self.turns = pool.turns
         self._pool = pool
+        self._router = pool.router
         self._deadline = deadline
         self._is_consumer = is_consumer
         self._backoff = _FIRST_BACKOFF_SECONDS
-        self._next_node: int | None = None
+        self._next_node: Node | None = None
+        self._uses_routes = True
         self._unresolved_writes = 0  # the attempts of the current write that may be stored
 
     @property
@@ -57,33 +64,50 @@ class Call:
         finally:
             self._deadline.extend(monotonic() - began_at)
 
-    async def send(self, commands: Sequence[Command], *, is_write: bool = False) -> list[Reply]:
-        """Pipelines idempotent commands. Returns their replies, or raises the first error that no retry has cured."""
+    async def send(
+        self, commands: Sequence[Command], *, streams: Sequence[str] = (), is_write: bool = False
+    ) -> list[Reply]:
+        """Pipelines idempotent commands. Returns their replies, or raises the first error that no retry has cured.
+
+        The commands concern the partitions of `streams`. Without streams, they go to the current node.
+        """
         has_warned = False
         while True:
             await self._admit()
-            node = self._pool.preferred_node if self._next_node is None else self._next_node
+            leader = self._router.route(streams) if self._uses_routes and not self._next_node else None
+            node = leader or self._next_node or self._router.current
             sent_at = monotonic()
             try:
-                return await self._send_to(node, commands, is_write)
+                if leader:
+                    return await self._send_to_leader(leader, commands, is_write)
+                return await self._send_to(node, commands, is_write, self._deadline)
             except (redis.RedisError, OSError) as cause:
                 error = translate(cause)
             except BaseException:
-                self._pool.on_cancellation(node, sent_at)
+                self._router.on_cancellation(node, sent_at)
                 raise
             finally:
                 if not self._is_consumer:
                     self._pool.return_slot()
 
+            if leader and not isinstance(error, WrongVersionError):
+                await self._leave_route(leader, streams, error, is_write)
+                continue
             self._raise_if_final(error, is_write)
-            self._next_node = self._pool.node_after(node)
+            self._next_node = self._router.node_after(node)
             if error.code == "CONNECTION" and not self._deadline.is_stopped():
                 await self._pool.abandon(node)
-            failure = f"{error} (from {self._pool.endpoints[node].address})"
+            self._pool.discovery.refresh_if_due()
+            failure = f"{error} (from {node.endpoint.address})"
             if not has_warned and self._deadline.remaining():
                 log.warning("retrying after %s", failure)
                 has_warned = True
             await self.pause(failure)
+
+    def note_leader(self, appended: dict[bytes, Reply]) -> None:
+        """Learns from the reply to an append, which names the leader if the node has forwarded the append."""
+        if b"leader" in appended:
+            self._router.on_leader(appended[b"partition_id"], appended[b"leader"])
 
     async def pause(self, cause: str) -> None:
         """Waits before a retry, or raises RetryTimeoutError."""
@@ -103,7 +127,7 @@ class Call:
     async def wait_for_replica(self) -> None:
         """Gives a lagging node some time, and then tries the next node."""
         if self._backoff == _MAX_BACKOFF_SECONDS:
-            self._next_node = self._pool.node_after(self._pool.preferred_node)
+            self._next_node = self._router.node_after(self._router.current)
         await self.pause("the node lags, or the stream's last event is lost")
 
     async def _admit(self) -> None:
@@ -113,12 +137,34 @@ class Call:
         if not self._is_consumer and not await self._pool.take_slot(remaining):
             raise self._timeout("all connections are busy; max_connections sets their number")
 
-    async def _send_to(self, node: int, commands: Sequence[Command], is_write: bool) -> list[Reply]:
-        connection = await self._pool.acquire(node, self._deadline)
-        timeout = self._pool.endpoints[node].reply_timeout
+    async def _send_to_leader(self, leader: Node, commands: Sequence[Command], is_write: bool) -> list[Reply]:
+        """Gives up once a refresh finds that the leader has failed, and leaves half of the time for other nodes."""
+        suspicious_at = monotonic() + SUSPICIOUS_SILENCE_SECONDS
+
+        def has_failed() -> bool:
+            if monotonic() >= suspicious_at:
+                self._router.refresh_soon()
+                self._pool.discovery.refresh_if_due()
+            return not self._router.is_route(leader)
+
+        self._pool.discovery.refresh_if_due()  # the caller may cancel each request before its end
+        return await self._send_to(leader, commands, is_write, Deadline(self._deadline.remaining() / 2, has_failed))
+
+    async def _leave_route(self, leader: Node, streams: Sequence[str], error: SierraError, is_write: bool) -> None:
+        """Lets the current node decide, even about a permanent error, because nodes can differ in their settings."""
+        self._uses_routes = False
+        if error.code in _NODE_FAILURES:
+            log.warning("retrying after %s (from %s)", error, leader.endpoint.address)
+            await self._pool.abandon(leader)
+        elif is_retryable(error, is_write=is_write):
+            self._router.on_rejection(streams)
+
+    async def _send_to(self, node: Node, commands: Sequence[Command], is_write: bool, limit: Deadline) -> list[Reply]:
+        connection = await self._pool.acquire(node, limit)
+        timeout = node.endpoint.reply_timeout
         if self._is_consumer:
             timeout += BLOCK_MILLIS / 1000
-        deadline = self._deadline.within(timeout)
+        deadline = limit.within(timeout)
         try:
             if is_write:
                 replies = await self._write(connection, commands, deadline)
@@ -131,10 +177,11 @@ class Call:
             await connection.close()
             raise
         await self._pool.release(node, connection)
-        self._pool.on_answer(node)
-        if self._next_node is not None:
-            self._pool.preferred_node = node
+        if self._next_node:
+            self._router.current = node
             self._next_node = None
+        self._router.on_answer(node)
+        self._pool.discovery.refresh_if_due()
         return replies
 
     async def _write(self, connection: Connection, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:

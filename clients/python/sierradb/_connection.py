@@ -1,6 +1,7 @@
 """Adapts the connections of redis-py, which has no public way to limit or abandon a single request.
 
 The adapters use the private socket or streams of a connection if they exist, and otherwise only public methods.
+A discovered address always needs private members: its node must prove its identity between connecting and logging in.
 """
 
 import asyncio
@@ -8,19 +9,25 @@ import importlib
 import socket
 import struct
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Coroutine, Iterable, Sequence
-from typing import Protocol, cast
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Any, Protocol, cast
 
 import redis
 import redis.asyncio
 import redis.utils
 
-from ._deadline import Deadline
+from ._blocking import run
+from ._deadline import STOP_POLL_SECONDS, Deadline
 from ._endpoint import Endpoint
+from ._identity import Identity
 from ._protocol import Command, Reply
 from ._tls import TlsContexts
 
 _SMALL_REQUEST_BYTES = 4096  # fits into the send buffer of a socket, so sending never waits
+_CONNECT_METHOD = "_connect"  # opens the socket, also if redis-py reconnects by itself
+_CANNOT_IDENTIFY = "this version of redis-py gives no access to the socket"
 _hiredis = importlib.import_module("hiredis") if redis.utils.HIREDIS_AVAILABLE else None
 
 
@@ -31,8 +38,8 @@ class Connection(ABC):
     has_accepted_multi = False
 
     @abstractmethod
-    async def open(self, deadline: Deadline) -> None:
-        """Connects and logs in."""
+    async def open(self) -> None:
+        """Connects and logs in. A discovered node must first prove its identity."""
 
     @abstractmethod
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
@@ -57,6 +64,34 @@ def _discard_unsent_data_on_close(sock: socket.socket) -> None:
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
 
+def _wrap_connect(connection: object, wrapper: Callable[[Callable[[], Any]], object]) -> None:
+    """Avoids the public hook `redis_connect_func`, which causes a DeprecationWarning in redis.asyncio."""
+    connect = getattr(connection, _CONNECT_METHOD, None)
+    if not connect:
+        raise redis.ConnectionError(_CANNOT_IDENTIFY)
+    setattr(connection, _CONNECT_METHOD, partial(wrapper, connect))
+
+
+async def _require_proof(
+    identity: Identity, send: Callable[[bytes], object], receive: Callable[[int], Awaitable[bytes]]
+) -> None:
+    """Sends EIDENTIFY, and reads no further than the correct reply goes."""
+    request, missing = identity.new_challenge()
+    send(request)
+    while missing:
+        received = await receive(len(missing))
+        if not received or not missing.startswith(received):
+            raise redis.ConnectionError(f"the server has not proved that it is node {identity.node_index}")
+        missing = missing.removeprefix(received)
+
+
+async def _receive(sock: socket.socket, deadline: Deadline, limit: int) -> bytes:
+    while True:
+        sock.settimeout(min(deadline.timeout(), STOP_POLL_SECONDS))
+        with suppress(TimeoutError):
+            return sock.recv(limit)
+
+
 class _RedisConnection(Protocol):
     """The members of `redis.Connection` that the store uses, which redis-py leaves untyped."""
 
@@ -79,12 +114,26 @@ def _pack(connection: _RedisConnection | redis.asyncio.Connection, commands: Seq
 
 
 class BlockingConnection(Connection):
-    def __init__(self, endpoint: Endpoint, timeout: float, tls: TlsContexts) -> None:
+    def __init__(self, endpoint: Endpoint, opening: Deadline, tls: TlsContexts) -> None:
+        timeout = opening.timeout()
         self._redis = cast(_RedisConnection, endpoint.create(timeout, socket_timeout=timeout))
         self._socket: socket.socket | None = None
         tls.share_with(self._redis, endpoint.tls_options)
+        if endpoint.identity:
+            _wrap_connect(self._redis, partial(self._connect_to, endpoint.identity, opening))
 
-    async def open(self, deadline: Deadline) -> None:
+    @staticmethod
+    def _connect_to(identity: Identity, deadline: Deadline, connect: Callable[[], socket.socket]) -> socket.socket:
+        sock = connect()
+        try:
+            run(_require_proof(identity, sock.sendall, partial(_receive, sock, deadline)))
+            sock.settimeout(deadline.timeout())
+        except BaseException:
+            sock.close()
+            raise
+        return sock
+
+    async def open(self) -> None:
         self._redis.connect()
         self._socket = _private(self._redis, "_sock", socket.socket)
         if self._socket:
@@ -125,19 +174,36 @@ class BlockingConnection(Connection):
 
 
 class AsyncConnection(Connection):
-    def __init__(self, endpoint: Endpoint, timeout: float, tls: TlsContexts) -> None:
-        self._redis = cast(redis.asyncio.Connection, endpoint.create(timeout, socket_timeout=None))
+    def __init__(self, endpoint: Endpoint, opening: Deadline, tls: TlsContexts) -> None:
+        self._redis = cast(redis.asyncio.Connection, endpoint.create(opening.timeout(), socket_timeout=None))
+        self._opening = opening
         self._reader: asyncio.StreamReader | None = None
         self._writer: asyncio.StreamWriter | None = None
         tls.share_with(self._redis, endpoint.tls_options)
+        if endpoint.identity:
+            _wrap_connect(self._redis, partial(self._connect_to, endpoint.identity))
 
-    async def open(self, deadline: Deadline) -> None:
+    async def _connect_to(self, identity: Identity, connect: Callable[[], Awaitable[None]]) -> None:
+        await connect()
+        try:
+            self._find_streams()
+            if not self._reader or not self._writer:
+                raise redis.ConnectionError(_CANNOT_IDENTIFY)
+            await _require_proof(identity, self._writer.write, self._reader.read)
+        except BaseException:
+            await self.close()
+            raise
+
+    def _find_streams(self) -> None:
+        self._reader = _private(self._redis, "_reader", asyncio.StreamReader)
+        self._writer = _private(self._redis, "_writer", asyncio.StreamWriter)
+
+    async def open(self) -> None:
         connect: Callable[[], Coroutine[object, None, None]] = self._redis.connect
         try:
-            await self._limit(connect(), deadline)
+            await self._limit(connect(), self._opening)
         finally:
-            self._reader = _private(self._redis, "_reader", asyncio.StreamReader)
-            self._writer = _private(self._redis, "_writer", asyncio.StreamWriter)
+            self._find_streams()
         if not self.is_alive():
             raise ConnectionError("the server has closed the connection")
         if self._writer:

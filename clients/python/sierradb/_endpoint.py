@@ -7,10 +7,15 @@ from urllib.parse import urlsplit
 import redis
 import redis.asyncio
 
+from ._identity import Identity
+from ._topology import Advertisement
+
 _CONNECT_SECONDS = 2
 _REPLY_SECONDS = 10
 _MAX_REPLY_SECONDS = 15
 _MAX_CONNECTIONS = 100
+_TLS_CLASSES = (redis.SSLConnection, redis.asyncio.SSLConnection)
+_TCP_CLASSES = (redis.Connection, redis.asyncio.Connection, *_TLS_CLASSES)
 
 # The prefixes of the redis-py options that the store replaces, or that tie a connection to the pool of another client.
 _IGNORED_OPTIONS = (
@@ -29,9 +34,13 @@ _IGNORED_OPTIONS = (
 
 
 class Endpoint:
-    """Creates redis-py connections that neither retry nor decode."""
+    """Creates redis-py connections that neither retry nor decode. Only a discovered address has an `identity`."""
 
-    def __init__(self, connection_class: Callable[..., object], options: Mapping[str, Any]) -> None:
+    def __init__(
+        self, connection_class: Callable[..., object], options: Mapping[str, Any], identity: Identity | None = None
+    ) -> None:
+        self.identity = identity
+        self._given_options = options
         self._connection_class: Callable[..., object] = options.get("connection_class", connection_class)
         self._options = {name: value for name, value in options.items() if not name.startswith(_IGNORED_OPTIONS)}
         self.tls_options = {name: value for name, value in options.items() if name.startswith("ssl_")}
@@ -39,6 +48,9 @@ class Endpoint:
         self.reply_timeout: float = min(options.get("socket_timeout") or _REPLY_SECONDS, _MAX_REPLY_SECONDS)
         self.max_connections: int = options.get("max_connections") or _MAX_CONNECTIONS
         self.address: str = options.get("path") or f"{options.get('host', 'localhost')}:{options.get('port', 6379)}"
+        self.uses_tls = isinstance(self._connection_class, type) and issubclass(self._connection_class, _TLS_CLASSES)
+        # Any other class might log in before the node has proved its identity.
+        self.is_relocatable = self._connection_class in _TCP_CLASSES
 
     @classmethod
     def of_client(cls, client: redis.Redis | redis.asyncio.Redis) -> Endpoint:
@@ -58,6 +70,11 @@ class Endpoint:
         endpoint = cls(library.Connection, {**defaults, **options, **library.parse_url(url)})
         endpoint.create(_CONNECT_SECONDS, None)  # reports a misspelled option now, without connecting
         return endpoint
+
+    def relocated(self, advertisement: Advertisement) -> Endpoint:
+        """Returns an endpoint with the same settings for a discovered address."""
+        options = {**self._given_options, "host": advertisement.host, "port": advertisement.port}
+        return Endpoint(self._connection_class, options, advertisement.identity)
 
     def create(self, connect_timeout: float, socket_timeout: float | None) -> object:
         return self._connection_class(

@@ -130,7 +130,7 @@ class Member:
             try:
                 await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")
             except RetryTimeoutError:
-                if len(self._pool.endpoints) == 1:
+                if len(self._pool.router.nodes) == 1:
                     raise
                 await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")  # the pool has moved on from a silent node
         except SierraError as error:

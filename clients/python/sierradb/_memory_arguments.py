@@ -2,15 +2,15 @@
 
 import re
 from collections.abc import Sequence
-from uuid import UUID, uuid5
+from uuid import UUID
 
 from redis import ResponseError
 
 from ._memory_log import Append, Check, Later, Stream
+from ._partition_key import key_of
 
 type Words = Sequence[bytes]
 
-_KEY_NAMESPACE = UUID("219bd637-e279-53e9-9e2b-eabe5d9120cc")
 _MAX_ID_BYTES = 255
 _MAX_NAME_BYTES = 255
 _MAX_ARGUMENT_BYTES = 32 * 2**20
@@ -48,8 +48,7 @@ def stream_of(word: bytes, key: bytes | None = None) -> Stream:
         raise _invalid("stream id cannot contain null bytes")
     if key:
         return Stream(UUID(key.decode()), name)
-    tag, closing_brace, _ = name.partition("{")[2].partition("}")
-    return Stream(uuid5(_KEY_NAMESPACE, tag if tag and closing_brace else name), name)
+    return Stream(key_of(name), name)
 
 
 def erasable_stream_of(word: bytes, key: bytes | None) -> Stream:

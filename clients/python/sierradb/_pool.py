@@ -6,7 +6,7 @@ import queue
 import threading
 import time
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Callable, Coroutine, Hashable, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine, Hashable
 from contextlib import asynccontextmanager
 from contextvars import ContextVar
 from typing import Any, ClassVar
@@ -16,10 +16,14 @@ import redis
 from ._blocking import refuse_async, resolve, run, start_thread
 from ._connection import AsyncConnection, BlockingConnection, Connection
 from ._deadline import STOP_POLL_SECONDS, Deadline
+from ._discovery import Discovery
 from ._endpoint import Endpoint
 from ._errors import SierraError
+from ._identity import HELLO, Membership
+from ._node import Node
 from ._permits import Permits
-from ._server_version import check_server_version
+from ._router import Router
+from ._server_version import INFO_SERVER, check_server_version
 from ._shortcut import Shortcut
 from ._signal import AsyncSignal, BlockingSignal, Signal
 from ._tls import TlsContexts
@@ -30,7 +34,6 @@ from ._watchdog import Watchdog
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
 _MAX_SLOTS = 1000  # before version 8, redis-py has a default limit of 2**31 connections
-_CONCURRENT_HANDSHAKES = 4  # for each node
 _LEAVE_SECONDS = 20  # how long `close` waits for a consumer after its grace period
 
 _is_inside_consumer = ContextVar("sierradb_is_inside_consumer", default=False)
@@ -38,27 +41,25 @@ _background_tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only w
 
 
 class Pool(ABC):
-    """Keeps idle connections, and remembers the node that works. A node is an index into `endpoints`.
+    """Opens connections, and keeps the idle ones.
 
-    Slots limit the number of concurrent requests. Consumers take no slot, so their polls never delay a decision.
+    Slots limit the number of concurrent requests to all nodes together, so a single slot keeps requests in order.
+    Consumers take no slot, so their polls never delay a decision.
     """
 
     is_async: ClassVar[bool]
 
-    def __init__(self, endpoints: Sequence[Endpoint]) -> None:
-        self.endpoints = endpoints
-        self.preferred_node = 0
+    def __init__(self, router: Router) -> None:
+        self.router = router
+        self.discovery = Discovery(self, router)
         self.is_closed = False
         self.append_many = Shortcut()
         self.divergence_check = Shortcut()
         self.tracing = Tracing()
         self.snapshot_warnings: dict[str, object] = {}  # by cause
-        self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
+        self._slot_count = min(router.nodes[0].endpoint.max_connections, _MAX_SLOTS)
         self._owner: object = None
-        self._idle: list[list[Connection]] = []
         self._consumers: dict[Signal, float] = {}  # the end and the grace period of each worker and projection
-        self._handshake_timeouts = [0] * len(endpoints)
-        self._silent_since: dict[int, float] = {}
 
     def require_open(self, *, for_consumer: bool = False) -> None:
         """A closed store still serves the calls of running handlers, but starts no consumer."""
@@ -66,11 +67,13 @@ class Pool(ABC):
             raise SierraError("CLOSED the store is closed")
 
     def adopt(self) -> None:
-        """Forgets the connections, slots and locks of another process or event loop."""
+        """Forgets the connections, slots, locks and background work of another process or event loop."""
         owner = self._current_owner()
         if owner != self._owner:
-            self._idle = [[] for _ in self.endpoints]
-            self._handshakes = [Permits(_CONCURRENT_HANDSHAKES) for _ in self.endpoints]
+            self.discovery.is_stopped = True
+            self.discovery = Discovery(self, self.router)
+            for node in self.router.nodes:
+                node.forget_connections()
             self._tls = TlsContexts()
             self._consumers = {}
             self.turns = Turns(self.new_signal)
@@ -80,30 +83,19 @@ class Pool(ABC):
             self._reset_slots()
             self._owner = owner
 
-    def node_after(self, node: int) -> int:
-        return (node + 1) % len(self.endpoints)
-
-    async def acquire(self, node: int, deadline: Deadline) -> Connection:
+    async def acquire(self, node: Node, deadline: Deadline) -> Connection:
         return await self._reuse(node) or await self._open_in_turn(node, deadline)
 
-    async def release(self, node: int, connection: Connection) -> None:
+    async def release(self, node: Node, connection: Connection) -> None:
         connection.idle_since = time.monotonic()
-        self._idle[node].append(connection)
-        if self.is_closed and not self._consumers:
-            await self._close_idle(node)
+        node.idle.append(connection)
+        if node.is_retired or (self.is_closed and not self._consumers):
+            await node.close_idle()
 
-    def on_answer(self, node: int) -> None:
-        self._silent_since.pop(node, None)
-
-    def on_cancellation(self, node: int, sent_at: float) -> None:
-        """Measures a node's silence across calls, because each caller may give up before the reply timeout."""
-        if time.monotonic() - self._silent_since.setdefault(node, sent_at) >= self.endpoints[node].reply_timeout:
-            self._move_from(node)
-
-    async def abandon(self, node: int) -> None:
+    async def abandon(self, node: Node) -> None:
         """Moves away from an unreachable node, whose other connections are probably broken too."""
-        self._move_from(node)
-        await self._close_idle(node)
+        self.router.on_failure(node)
+        await node.close_idle()
 
     async def sleep_until(self, deadline: Deadline) -> bool:
         """Returns False after a stop."""
@@ -131,61 +123,49 @@ class Pool(ABC):
     async def close(self) -> None:
         self.adopt()
         self.is_closed = True
+        await self.discovery.stop()
         if not _is_inside_consumer.get():  # a handler, or a signal handler in its thread, would wait for itself
             for ended, grace in self._consumers.copy().items():
                 await ended.wait(grace + _LEAVE_SECONDS)
         await self._close_all_idle()
 
-    def _move_from(self, node: int) -> None:
-        if self.preferred_node == node:
-            self.preferred_node = self.node_after(node)
-            self._silent_since.clear()
-
-    async def _reuse(self, node: int) -> Connection | None:
-        while connection := self._take_idle(node):
+    async def _reuse(self, node: Node) -> Connection | None:
+        while connection := node.take_idle():
             if time.monotonic() - connection.idle_since < _TRUSTED_IDLE_SECONDS or connection.is_alive():
                 return connection
             await connection.close()
         return None
 
     async def _close_all_idle(self) -> None:
-        for node in range(len(self.endpoints)):
-            await self._close_idle(node)
+        for node in self.router.nodes:
+            await node.close_idle()
 
-    def _take_idle(self, node: int) -> Connection | None:
-        try:
-            return self._idle[node].pop()  # atomic, so threads need no lock
-        except IndexError:
-            return None
-
-    async def _close_idle(self, node: int) -> None:
-        while connection := self._take_idle(node):
-            await connection.close()
-
-    async def _open_in_turn(self, node: int, deadline: Deadline) -> Connection:
-        handshakes = self._handshakes[node]
-        earlier_timeouts = self._handshake_timeouts[node]
+    async def _open_in_turn(self, node: Node, deadline: Deadline) -> Connection:
+        handshakes = node.handshakes
+        earlier_timeouts = node.handshake_timeouts
         while not await handshakes.take(self.new_signal, deadline.next_check()):
             pass
         try:
             if connection := await self._reuse(node):
                 return connection
-            if self._handshake_timeouts[node] != earlier_timeouts:
+            if node.handshake_timeouts != earlier_timeouts:
                 raise ConnectionError("the node does not answer new connections")
-            return await self._open(self.endpoints[node], deadline)
+            return await self._open(node, deadline)
         except TimeoutError, redis.TimeoutError:
             if deadline.remaining():
-                self._handshake_timeouts[node] += 1
+                node.handshake_timeouts += 1
             raise
         finally:
             handshakes.give_back()
 
-    async def _open(self, endpoint: Endpoint, deadline: Deadline) -> Connection:
-        deadline = deadline.within(min(_HANDSHAKE_SECONDS, endpoint.reply_timeout))
-        connection = self._create(endpoint, deadline.timeout())
+    async def _open(self, node: Node, deadline: Deadline) -> Connection:
+        deadline = deadline.within(min(_HANDSHAKE_SECONDS, node.endpoint.reply_timeout))
+        connection = self._create(node.endpoint, deadline)
         try:
-            await connection.open(deadline)
-            await check_server_version(connection, deadline)
+            await connection.open()
+            info, hello = await connection.exchange([INFO_SERVER, HELLO], deadline)
+            check_server_version(info)
+            self.router.on_hello(node, Membership.of(hello))
         except BaseException:
             await connection.close()
             raise
@@ -219,15 +199,15 @@ class Pool(ABC):
     def _current_owner(self) -> object: ...
 
     @abstractmethod
-    def _create(self, endpoint: Endpoint, timeout: float) -> Connection: ...
+    def _create(self, endpoint: Endpoint, opening: Deadline) -> Connection: ...
 
 
 class BlockingPool(Pool):
     is_async = False
     _slots: queue.SimpleQueue[None]  # much faster than threading.Semaphore
 
-    def __init__(self, endpoints: Sequence[Endpoint]) -> None:
-        super().__init__(endpoints)
+    def __init__(self, router: Router) -> None:
+        super().__init__(router)
         self.adopt()
 
     async def take_slot(self, timeout: float) -> bool:
@@ -263,8 +243,8 @@ class BlockingPool(Pool):
     def _current_owner(self) -> object:
         return os.getpid()
 
-    def _create(self, endpoint: Endpoint, timeout: float) -> Connection:
-        return BlockingConnection(endpoint, timeout, self._tls)
+    def _create(self, endpoint: Endpoint, opening: Deadline) -> Connection:
+        return BlockingConnection(endpoint, opening, self._tls)
 
 
 class AsyncPool(Pool):
@@ -302,5 +282,5 @@ class AsyncPool(Pool):
             raise RuntimeError("another event loop is using this AsyncStore: create one store for each loop")
         return loop
 
-    def _create(self, endpoint: Endpoint, timeout: float) -> Connection:
-        return AsyncConnection(endpoint, timeout, self._tls)
+    def _create(self, endpoint: Endpoint, opening: Deadline) -> Connection:
+        return AsyncConnection(endpoint, opening, self._tls)

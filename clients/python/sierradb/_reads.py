@@ -201,7 +201,8 @@ async def load(call: Call, histories: Sequence[History]) -> None:
     """Fills histories, with one round trip for the next page of all of them."""
     while histories:
         batch = histories[:_STREAMS_PER_REQUEST]
-        replies = await call.send([history.request() for history in batch])
+        streams = [history.range.stream for history in batch]
+        replies = await call.send([history.request() for history in batch], streams=streams)
         for history, reply in zip(batch, replies, strict=True):
             history.receive(as_map(reply))
         histories = [history for history in histories if not history.is_loaded]
@@ -221,5 +222,5 @@ async def read(call: Call, ranges: Sequence[Range], allow_trimmed: bool) -> list
 async def current_versions(call: Call, streams: Sequence[str]) -> dict[str, int]:
     if not streams:
         return {}
-    replies = await call.send([(b"ESVER", stream) for stream in streams])
+    replies = await call.send([(b"ESVER", stream) for stream in streams], streams=streams)
     return {stream: as_version(reply) for stream, reply in zip(streams, replies, strict=True)}

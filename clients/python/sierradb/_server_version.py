@@ -4,21 +4,21 @@ import re
 
 import redis
 
-from ._connection import Connection
-from ._deadline import Deadline
 from ._errors import is_retryable, translate
+from ._protocol import Command, Reply
+
+INFO_SERVER: Command = ("INFO", "server")
 
 _MIN_MAJOR = 0
 _MIN_MINOR = 10  # a pre-release counts as its release
 _VERSION = re.compile(rb"sierradb_version:((\d+)\.(\d+)\S*)")
 
 
-async def check_server_version(connection: Connection, deadline: Deadline) -> None:
-    """Rejects a server only if it reports an older release.
+def check_server_version(info: Reply) -> None:
+    """Rejects a server only if its reply to `INFO_SERVER` reports an older release.
 
     The release stays unknown if the user may not run INFO, or if the server is a development build.
     """
-    (info,) = await connection.exchange([("INFO", "server")], deadline)
     if isinstance(info, redis.ResponseError):
         if is_retryable(translate(info), is_write=False):
             raise info

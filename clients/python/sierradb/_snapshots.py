@@ -92,6 +92,7 @@ class SnapshotCache:
         self._head = head
         self._stream = f"{head.stream}~"
         self._key: Command = (b"PARTITION_KEY", head.partition_key)
+        self._route = [head.stream]  # the snapshots have the partition key of their stream
         self._label: dict[str, object] = {}  # the metadata that marks this fold's snapshots
         self._format = state_format
         self._has_searched = False
@@ -127,7 +128,7 @@ class SnapshotCache:
         with self._attempting(_CANNOT_ERASE) as call:
             # With an id, the server accepts a version that a failed append has not stored.
             options = (*self._key, b"EVENT_ID", new_id())
-            await call.send([(b"EERASE", self._stream, version, version, *options)], is_write=True)
+            await call.send([(b"EERASE", self._stream, version, version, *options)], streams=self._route, is_write=True)
 
     async def _append(self, state: bytes, last: Event) -> bool:
         """Returns whether the snapshot may be stored."""
@@ -140,7 +141,9 @@ class SnapshotCache:
             if not await self._is_intact(call, last):  # matters for a user who cannot erase
                 return False
             try:
-                await call.send([(*write.expecting(self._last_version), *self._key)], is_write=True)
+                await call.send(
+                    [(*write.expecting(self._last_version), *self._key)], streams=self._route, is_write=True
+                )
             except WrongVersionError:
                 return False
             except RetryTimeoutError as error:
@@ -159,7 +162,7 @@ class SnapshotCache:
         start: Argument = b"+"
         for count in _LOOKUP_PAGES:
             scan = (b"ESCAN", self._stream, start, b"-", b"COUNT", count, b"FIELDS", len(ROW_FIELDS), *ROW_FIELDS)
-            (reply,) = await call.send([(*scan, *self._key, b"CONSISTENT")])
+            (reply,) = await call.send([(*scan, *self._key, b"CONSISTENT")], streams=self._route)
             page = as_map(reply)
             if start == b"+":
                 self._last_version = as_version(page[b"last_version"])

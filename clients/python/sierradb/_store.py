@@ -25,6 +25,7 @@ from ._projection import Projection, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
 from ._reset import Reset, ResetOptions
+from ._router import Router
 from ._session import Db
 from ._snapshots import Snapshots
 from ._transaction import Transaction
@@ -36,13 +37,13 @@ class Store(BaseStore):
 
     _is_async = False
 
-    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False) -> None:
+    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False, discovery: bool = True) -> None:
         """Copies the connection settings of a client, which the store neither uses nor changes."""
         if isinstance(redis, AsyncRedis):
             raise TypeError("Store cannot use a client of redis.asyncio: use AsyncStore")
         if isinstance(redis, str):
             raise TypeError("Store needs a client of redis-py: pass a URL to Store.connect")
-        super().__init__([Endpoint.of_client(redis)], timeout, tracing)
+        super().__init__(Router([Endpoint.of_client(redis)], discovers=discovery), timeout, tracing)
 
     def __enter__(self) -> Self:
         return self

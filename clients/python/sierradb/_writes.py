@@ -92,7 +92,7 @@ async def commit(
             versions[write.stream] += 1
     commands.append(EXEC)
 
-    replies = await call.send(commands, is_write=True)
+    replies = await call.send(commands, streams=[writes[0].stream], is_write=True)
     results = zip(writes, replies[-1][len(checks) :], strict=True)
     appends = [(write.stream, as_map(reply)) for write, reply in results if write.is_append]
     if not appends:
@@ -117,7 +117,7 @@ async def try_append_many(
     if exists:
         words.append(b"IF_EXISTS")
     try:
-        (reply,) = await call.send([tuple(words)], is_write=True)
+        (reply,) = await call.send([tuple(words)], streams=[writes[0].stream], is_write=True)
     except SierraError as error:
         rejection = str(error.__cause__ if isinstance(error, RetryTimeoutError) else error)
         if rejection.startswith("NOPERM") and "'emappend'" in rejection:
@@ -126,6 +126,7 @@ async def try_append_many(
             raise
         return None
     result = as_map(reply)
+    call.note_leader(result)
     written = {writes[0].stream: as_map(result[b"events"][-1])[b"stream_version"]}
     return Appended(written, result[b"partition_id"], result[b"last_partition_sequence"])
 
@@ -134,8 +135,10 @@ async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: 
     metadata = Metadata(trace=call.tracing.capture())
     writes = [Write.append(stream, event, metadata) for event in events]
     if len(writes) == 1:
-        (reply,) = await call.send([writes[0].expecting(expected)], is_write=True)
-        return int(as_map(reply)[b"stream_version"])
+        (reply,) = await call.send([writes[0].expecting(expected)], streams=[stream], is_write=True)
+        result = as_map(reply)
+        call.note_leader(result)
+        return int(result[b"stream_version"])
     try:
         appended = await commit(call, [], writes, {} if expected is None else {stream: expected})
     except WrongVersionError as error:
@@ -148,5 +151,7 @@ async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: 
 
 
 async def erase(call: Call, stream: str) -> int:
-    (reply,) = await call.send([(b"EERASE", stream, b"-", b"+", b"EVENT_ID", new_id())], is_write=True)
+    (reply,) = await call.send(
+        [(b"EERASE", stream, b"-", b"+", b"EVENT_ID", new_id())], streams=[stream], is_write=True
+    )
     return int(as_map(reply)[b"events"])

@@ -13,8 +13,10 @@ from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._errors import SierraError
 from ._memory_server import MemoryServer
+from ._node import Node
 from ._pool import AsyncPool, BlockingPool, Pool
 from ._protocol import Command, Reply
+from ._router import Router
 from ._signal import CrossLoopSignal, Signal
 from ._store import Store
 
@@ -28,7 +30,7 @@ class _MemoryConnection(Connection):
         self._server = server
         self._is_async = is_async
 
-    async def open(self, deadline: Deadline) -> None:
+    async def open(self) -> None:
         return
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
@@ -46,14 +48,14 @@ class _MemoryConnection(Connection):
 class _MemoryPool(Pool):
     """Has no slots and keeps no connections, so that nothing ties the pool to an event loop."""
 
-    def __init__(self, server: MemoryServer) -> None:
-        super().__init__([Endpoint(object, {"path": "memory"})])
+    def __init__(self, router: Router, server: MemoryServer) -> None:
+        super().__init__(router)
         self._server = server
 
-    async def acquire(self, node: int, deadline: Deadline) -> Connection:
+    async def acquire(self, node: Node, deadline: Deadline) -> Connection:
         return _MemoryConnection(self._server, is_async=self.is_async)
 
-    async def release(self, node: int, connection: Connection) -> None:
+    async def release(self, node: Node, connection: Connection) -> None:
         return
 
     async def take_slot(self, timeout: float) -> bool:
@@ -68,8 +70,8 @@ class _BlockingMemoryPool(_MemoryPool, BlockingPool):
 
 
 class _AsyncMemoryPool(_MemoryPool, AsyncPool):
-    def __init__(self, server: MemoryServer) -> None:
-        super().__init__(server)
+    def __init__(self, router: Router, server: MemoryServer) -> None:
+        super().__init__(router, server)
         self.adopt()
 
     def new_signal(self) -> Signal:
@@ -92,7 +94,7 @@ class _InMemory(BaseStore):
         """
         created_at = _real_time()
         self._server = MemoryServer((lambda: created_at) if frozen else _real_time)
-        BaseStore.__init__(self, [], timeout, tracing)
+        BaseStore.__init__(self, Router([Endpoint(object, {"path": "memory"})], discovers=False), timeout, tracing)
 
     @classmethod
     def connect(cls, *urls: object, **options: object) -> NoReturn:
@@ -106,8 +108,8 @@ class _InMemory(BaseStore):
             raise ValueError(f"duration must not be negative, but is {duration}")
         self._server.advance(duration)
 
-    def _new_pool(self, endpoints: Sequence[Endpoint]) -> Pool:
-        return _AsyncMemoryPool(self._server) if self._is_async else _BlockingMemoryPool(self._server)
+    def _new_pool(self, router: Router) -> Pool:
+        return _AsyncMemoryPool(router, self._server) if self._is_async else _BlockingMemoryPool(router, self._server)
 
     def _refuse(self, *arguments: object, **options: object) -> NoReturn:
         raise SierraError(

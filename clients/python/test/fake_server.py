@@ -41,6 +41,8 @@ def encode(reply, protocol):
     match reply:
         case Error():
             return f"-{reply}\r\n".encode()
+        case bytes():
+            return reply  # sent as it is
         case str():
             return b"$%d\r\n%s\r\n" % (len(reply.encode()), reply.encode())
         case int():
@@ -61,6 +63,7 @@ class FakeServer(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", 0), Session)
         self.url = f"redis://127.0.0.1:{self.server_address[1]}"
         self.commands = []
+        self.sessions = []
         self.scripts = defaultdict(deque)
         self.defaults = {
             "HELLO": {"proto": 3},
@@ -81,6 +84,11 @@ class FakeServer(socketserver.ThreadingTCPServer):
     def received(self, name):
         return [" ".join(command) for command in self.commands if command[0] == name]
 
+    def disconnect(self):
+        for session in self.sessions:
+            with suppress(OSError):
+                session.connection.shutdown(socket.SHUT_RDWR)
+
     def close(self):
         self.shutdown()
         self.server_close()
@@ -92,11 +100,14 @@ class Session(socketserver.StreamRequestHandler):
     queued = None
 
     def handle(self):
-        with suppress(ConnectionError):
+        self.commands = []
+        self.server.sessions.append(self)
+        with suppress(OSError):
             while header := self.rfile.readline():
                 command = [self.read_word() for _ in range(int(header[1:]))]
+                self.commands.append(command)
                 self.server.commands.append(command)
-                reply = self.reply_to(command[0])
+                reply = self.reply_to(*command)
                 if callable(reply):
                     reply = reply(command)
                 if reply is DISCONNECT:
@@ -111,10 +122,10 @@ class Session(socketserver.StreamRequestHandler):
         length = int(self.rfile.readline()[1:])
         return self.rfile.read(length + 2)[:-2].decode()
 
-    def reply_to(self, name):
+    def reply_to(self, name, *arguments):
         reply = self.server.defaults.get(name, "OK")
         if name == "HELLO":
-            self.protocol = 3
+            self.protocol = int(arguments[0]) if arguments else self.protocol
         elif name == "MULTI":
             self.queued = []
         elif name == "EXEC":

@@ -4,7 +4,6 @@ import ssl
 import threading
 import time
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 import redis
@@ -176,7 +175,7 @@ def test_canceled_calls_reveal_a_silent_node(server, second_server, monkeypatch,
                 await until_received(server, silent_from, count)
                 call.cancel()
                 await asyncio.wait([call])
-                monkeypatch.setattr("sierradb._pool.time", SimpleNamespace(monotonic=lambda: time.monotonic() + 10))
+                monkeypatch.setattr("sierradb._router.monotonic", lambda: time.monotonic() + 10)
             await store.append("cart", EVENT)
 
     asyncio.run(asyncio.wait_for(main(), 30))
