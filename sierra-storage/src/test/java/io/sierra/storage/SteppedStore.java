@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -26,6 +28,9 @@ public final class SteppedStore implements AutoCloseable {
 
     /** The path of a file that cannot be opened for reading. */
     public String unreadablePath = "";
+
+    /** The bytes that have been read from the files of the selection index. */
+    public long selectionBytesRead;
 
     private final int partitions;
     private final int eventsPerPart;
@@ -54,11 +59,11 @@ public final class SteppedStore implements AutoCloseable {
                                     && arguments[0].equals(unreadablePath)) {
                                 throw new IOException("Input/output error");
                             }
-                            try {
-                                return method.invoke(disk, arguments);
-                            } catch (InvocationTargetException e) {
-                                throw e.getTargetException();
-                            }
+                            Object result = invoke(disk, method, arguments);
+                            return method.getName().equals("openForReading")
+                                            && arguments[0].toString().endsWith(".sel")
+                                    ? countingReads(result)
+                                    : result;
                         });
         return TestStores.open(
                 (Device) device,
@@ -69,6 +74,28 @@ public final class SteppedStore implements AutoCloseable {
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
                 starts++);
+    }
+
+    private Object countingReads(Object file) {
+        return Proxy.newProxyInstance(
+                DeviceFile.class.getClassLoader(),
+                new Class<?>[] {DeviceFile.class},
+                (_, method, arguments) -> {
+                    Object result = invoke(file, method, arguments);
+                    if (method.getName().equals("read")) {
+                        selectionBytesRead += ((Number) result).longValue();
+                    }
+                    return result;
+                });
+    }
+
+    private static Object invoke(Object target, Method method, Object[] arguments)
+            throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
     }
 
     public static PartitionKey keyOf(int partitionId) {

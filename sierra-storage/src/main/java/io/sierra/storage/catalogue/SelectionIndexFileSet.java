@@ -1,12 +1,15 @@
 package io.sierra.storage.catalogue;
 
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.selection.SelectionIndex;
 import io.sierra.storage.selection.SelectionIndexBuilder;
 import io.sierra.storage.selection.SelectionIndexFile;
+import io.sierra.storage.selection.SparseChunkTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +20,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.IntConsumer;
+import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,9 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the files of a bucket's {@link SelectionIndex}, which lists events by name and stream
- * category. The lookup tables of the newest files are on the heap. The other files are {@linkplain
- * SelectionIndexFileCache retired}, and opened on demand: those up to the newest segment with
- * expired events, and those that exceed the heap budget.
+ * category. The lookup tables of the newest files are on the heap. The other files are
+ * <i>retired</i>, and keep only a {@link SparseChunkTable} there: those up to the newest segment
+ * with expired events, and those that exceed the heap budget.
  *
  * <p>The files share the catalogue's directory, which all releases clear when they repair a bucket.
  * Only the catalogue's thread uses this class, except where a method says otherwise.
@@ -42,7 +45,9 @@ final class SelectionIndexFileSet {
     private final int bucketId;
     private final BucketIndex index;
     private final SelectionIndex selections;
-    private final SelectionIndexFileCache retired;
+
+    /** The retired files by segment. Any thread may read. */
+    private final Map<Integer, SparseChunkTable> retired = new ConcurrentHashMap<>();
 
     /** The files on the heap by segment, and by the id of the catalogue file of the same events. */
     private final NavigableMap<Integer, Map<CatalogueFileId, SelectionIndexFile>> files =
@@ -63,24 +68,25 @@ final class SelectionIndexFileSet {
             UUID storeId,
             int bucketId,
             BucketIndex index,
-            SelectionIndex selections,
-            IntConsumer onUnreadable) {
+            SelectionIndex selections) {
         this.device = device;
         this.storeId = storeId;
         this.bucketId = bucketId;
         this.index = index;
         this.selections = selections;
-        this.retired = new SelectionIndexFileCache(index, this::openWhole, onUnreadable);
     }
 
-    /** See {@link SelectionIndexFileCache#fileOf}. Any thread. */
-    @Nullable SelectionIndexFile retiredFileOf(int partitionId, long sequence) throws IOException {
-        return retired.fileOf(partitionId, sequence);
+    /** Returns the table of the retired file that covers a sequence, or null. Any thread. */
+    @Nullable SparseChunkTable retiredTableOf(int partitionId, long sequence) throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (retired.isEmpty() || index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
+            return null;
+        }
+        return retired.get(FrameLocation.segmentNumber(found.location()));
     }
 
     /** Returns the segment of a file. Any thread. */
-    int segmentOf(SelectionIndexFile file) {
-        String path = file.path();
+    int segmentOf(String path) {
         return idOf(path.substring(path.lastIndexOf('/') + 1)).orElseThrow().firstSegment();
     }
 
@@ -107,7 +113,8 @@ final class SelectionIndexFileSet {
         if (id.end().segment() <= index.tablesEnd().segment()
                 && !(id.isPart() && isComplete(id.firstSegment()))) {
             try {
-                publish(id, SelectionIndexFile.open(device, storeId, pathOf(id)));
+                SelectionIndexFile file = SelectionIndexFile.open(device, storeId, pathOf(id));
+                publish(id, id.isPart() || file.isSorted() ? file : sorted(file));
                 return;
             } catch (IOException e) {
                 warnOfRebuild(pathOf(id), e);
@@ -116,14 +123,26 @@ final class SelectionIndexFileSet {
         device.delete(pathOf(id));
     }
 
+    /** Rewrites a file in partition order. If that fails, its lookups only read more. */
+    private SelectionIndexFile sorted(SelectionIndexFile file) throws IOException {
+        try {
+            SelectionIndexBuilder builder = new SelectionIndexBuilder();
+            builder.add(file);
+            return builder.writeTo(device, storeId, file.path());
+        } catch (IOException e) {
+            LOG.debug("cannot sort the selection index {}", device.describe(file.path()), e);
+            return SelectionIndexFile.open(device, storeId, file.path());
+        }
+    }
+
     /** Returns true if a file covers the whole segment. */
     boolean isComplete(int segment) {
-        return retired.contains(segment) || filesOf(segment).containsKey(wholeOf(segment));
+        return retired.containsKey(segment) || filesOf(segment).containsKey(wholeOf(segment));
     }
 
     /** Returns true if a retired file still lists some of a segment's expired events as live. */
     boolean isStale(int segment, long expiredEvents) {
-        return retired.contains(segment) && expiredCounts.get(segment) < expiredEvents;
+        return retired.containsKey(segment) && expiredCounts.get(segment) < expiredEvents;
     }
 
     /** Returns false if a segment's parts, which have many short chunks, take too much heap. */
@@ -217,7 +236,7 @@ final class SelectionIndexFileSet {
         if (whole != null) {
             try {
                 expiredCounts.put(segment, selections.summarize(whole));
-                retired.add(segment);
+                retired.put(segment, whole.sparseTable());
             } catch (IOException e) {
                 warnOfRebuild(whole.path(), e);
             }
@@ -225,7 +244,7 @@ final class SelectionIndexFileSet {
         List<SelectionIndexFile> removed = List.copyOf(filesOf(segment).values());
         files.remove(segment);
         removed.forEach(this::unload);
-        if (!retired.contains(segment)) {
+        if (!retired.containsKey(segment)) {
             for (SelectionIndexFile file : removed) {
                 device.delete(file.path());
             }
@@ -234,8 +253,7 @@ final class SelectionIndexFileSet {
 
     /** Deletes the corrupt files of a segment. A read also fails if its file was just replaced. */
     void dropCorrupt(int segment) throws IOException {
-        retired.uncache(segment);
-        if (retired.contains(segment)) {
+        if (retired.containsKey(segment)) {
             try {
                 openWhole(segment).verify();
             } catch (IOException e) {

@@ -9,7 +9,7 @@ import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.selection.SelectionIndex;
 import io.sierra.storage.selection.SelectionIndexBuilder;
-import io.sierra.storage.selection.SelectionIndexFile;
+import io.sierra.storage.selection.SparseChunkTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -79,9 +79,7 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
         this.index = index;
         this.reader = reader;
         this.catalogue = catalogue;
-        files =
-                new SelectionIndexFileSet(
-                        device, storeId, bucketId, index, selections, this::suspect);
+        files = new SelectionIndexFileSet(device, storeId, bucketId, index, selections);
         IndexOptions options = index.options();
         task =
                 new BackgroundTask(
@@ -107,18 +105,14 @@ final class SelectionIndexMaintainer implements SelectionIndex.Maintainer, AutoC
     }
 
     @Override
-    public @Nullable SelectionIndexFile retiredFileOf(int partitionId, long sequence)
+    public @Nullable SparseChunkTable retiredTableOf(int partitionId, long sequence)
             throws IOException {
-        return files.retiredFileOf(partitionId, sequence);
+        return files.retiredTableOf(partitionId, sequence);
     }
 
     @Override
-    public void onUnreadable(SelectionIndexFile file) {
-        suspect(files.segmentOf(file));
-    }
-
-    private void suspect(int segment) {
-        suspect.add(segment);
+    public void onUnreadable(String path) {
+        suspect.add(files.segmentOf(path));
         task.request();
     }
 

@@ -124,6 +124,7 @@ final class SelectionIndexScanner extends PartitionScanner {
                     context.selections.candidatesAt(
                             partitionId,
                             next,
+                            isBackwards(),
                             query,
                             sequence -> context.tombstones.from(partitionId, sequence));
             next = candidates.nextCandidate(next, isBackwards());

@@ -65,6 +65,15 @@ public record ApproximateSequenceSet(SequenceSet sequences, int maxRanges) {
         return new Range(first, Long.MAX_VALUE);
     }
 
+    /** Like {@link #gapAt(long)}, but limited to a range around the sequence. */
+    @Nullable Range gapAt(long sequence, Range within) {
+        Range gap = gapAt(sequence);
+        return gap == null
+                ? null
+                : new Range(
+                        Math.max(within.first(), gap.first()), Math.min(within.end(), gap.end()));
+    }
+
     /** Adds the sequences that lie in a chunk to a set of offsets in that chunk. */
     void addTo(BitSet offsets, SelectionIndexChunk chunk) {
         for (Range range : sequences.ranges()) {

@@ -79,17 +79,14 @@ final class EvictedIndexChunkSummary {
 
     /** Narrows a range around a sequence until no term occurs in it; null if nothing remains. */
     private @Nullable Range gapAt(long sequence, Set<Integer> terms, Range within) {
-        long first = within.first();
-        long end = within.end();
+        Range gap = within;
         for (int term : terms) {
-            Range gap = byTerm.getOrDefault(term, NOWHERE).gapAt(sequence);
+            gap = byTerm.getOrDefault(term, NOWHERE).gapAt(sequence, gap);
             if (gap == null) {
                 return null;
             }
-            first = Math.max(first, gap.first());
-            end = Math.min(end, gap.end());
         }
-        return new Range(first, end);
+        return gap;
     }
 
     /** Joins two ranges that share a sequence. */

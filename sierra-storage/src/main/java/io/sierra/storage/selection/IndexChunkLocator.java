@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the chunk (section) of the {@link SelectionIndex} that covers a given sequence of one
  * partition. The newest {@link SelectionIndexChunk}s are on the heap. Older chunks are evicted
  * (<i>retired</i>): only their {@link EvictedIndexChunkSummary} stays on the heap, and a lookup
- * opens their file.
+ * reads their entry from the file.
  *
  * <p>Any thread may search. One background thread adds, retires and removes the chunks.
  */
@@ -34,6 +34,11 @@ final class IndexChunkLocator {
     private final NavigableMap<Long, StoredChunk> chunks = new ConcurrentSkipListMap<>();
 
     @Published private volatile EvictedIndexChunkSummary outline = EvictedIndexChunkSummary.EMPTY;
+
+    /** The last retired chunk that was found. A scan asks for each chunk several times. */
+    @Published private volatile @Nullable Found lastFound;
+
+    private record Found(SparseChunkTable table, StoredChunk stored) {}
 
     IndexChunkLocator(int partitionId, SelectionIndex.Maintainer maintainer) {
         this.partitionId = partitionId;
@@ -58,8 +63,25 @@ final class IndexChunkLocator {
         if (before != null && sequence < before.getValue().chunk().end()) {
             return before.getValue();
         }
-        SelectionIndexFile file = maintainer.retiredFileOf(partitionId, sequence);
-        return file == null ? null : file.chunkAt(partitionId, sequence);
+        SparseChunkTable table = maintainer.retiredTableOf(partitionId, sequence);
+        return table == null ? null : retiredChunkAt(table, sequence);
+    }
+
+    private @Nullable StoredChunk retiredChunkAt(SparseChunkTable table, long sequence) {
+        Found last = lastFound;
+        if (last != null && last.table.equals(table) && last.stored.chunk().covers(sequence)) {
+            return last.stored;
+        }
+        try {
+            StoredChunk stored = table.chunkAt(partitionId, sequence);
+            lastFound = stored == null ? null : new Found(table, stored);
+            return stored;
+        } catch (IOException e) {
+            if (SelectionIndexFile.needsRebuild(e)) {
+                maintainer.onUnreadable(table.path());
+            }
+            return null;
+        }
     }
 
     /** Narrows a range around a sequence that has no chunk, until no chunk on the heap overlaps. */

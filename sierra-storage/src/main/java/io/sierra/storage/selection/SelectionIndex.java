@@ -28,16 +28,19 @@ public final class SelectionIndex {
     /** Visiting this many events is faster than reading the tombstones of all later days. */
     private static final int FEW_SURVIVORS = 256;
 
+    private static final IndexQuery EXPIRED =
+            new IndexQuery(Set.of(IndexTerms.EXPIRED), Set.of(), Set.of());
+
     private final Map<Integer, Partition> partitions = new ConcurrentHashMap<>();
     private final Maintainer maintainer;
 
     /** Supplies retired files, and receives what reads find out. Called on any thread. */
     public interface Maintainer {
-        /** Returns the retired file that covers a sequence, or null if there is none to read. */
-        @Nullable SelectionIndexFile retiredFileOf(int partitionId, long sequence)
+        /** Returns the table of the retired file that covers a sequence, or null. */
+        @Nullable SparseChunkTable retiredTableOf(int partitionId, long sequence)
                 throws IOException;
 
-        void onUnreadable(SelectionIndexFile file);
+        void onUnreadable(String path);
 
         /** A read would gain from a current file of a segment, which may be in cold storage. */
         void onNeeded(int segment);
@@ -109,16 +112,30 @@ public final class SelectionIndex {
      * Returns the events that compaction may not have removed, in a range that spans a sequence.
      */
     public CandidateSequences survivorsAt(int partitionId, long sequence) throws IOException {
-        return candidatesAt(partitionId, sequence, IndexQuery.SURVIVORS, _ -> TombstoneRanges.NONE);
+        return candidatesAt(
+                partitionId,
+                sequence,
+                /* isBackwards= */ false,
+                IndexQuery.SURVIVORS,
+                _ -> TombstoneRanges.NONE);
     }
 
-    /** Returns the candidates in a range that spans a sequence. */
+    /** Returns the candidates in a range that spans a sequence, for a scan in either direction. */
     public CandidateSequences candidatesAt(
-            int partitionId, long sequence, IndexQuery query, Tombstones tombstones)
+            int partitionId,
+            long sequence,
+            boolean isBackwards,
+            IndexQuery query,
+            Tombstones tombstones)
             throws IOException {
         Partition partition = partition(partitionId);
-        Range gap =
-                query.needsTombstones() ? null : partition.chunks.outline().gapAt(sequence, query);
+        Range gap = partition.chunks.outline().gapAt(sequence, query);
+        if (gap != null && query.needsTombstones()) {
+            // A forward scan must not pay for the tombstones before its start.
+            Range ahead = isBackwards ? gap : new Range(sequence, gap.end());
+            TombstoneRanges ranges = tombstones.from(ahead.first());
+            gap = ranges == null ? null : ranges.gapAt(sequence, query, ahead);
+        }
         if (gap != null) {
             return CandidateSequences.none(gap.first(), gap.end());
         }
@@ -140,7 +157,7 @@ public final class SelectionIndex {
                 return cached(partition, new Search(stored, query, ranges, endsWithPeak));
             } catch (IOException e) {
                 if (SelectionIndexFile.needsRebuild(e)) {
-                    maintainer.onUnreadable(stored.file());
+                    maintainer.onUnreadable(stored.file().path());
                 }
             }
         }
@@ -150,7 +167,8 @@ public final class SelectionIndex {
     /** Returns true if compaction has removed most events of a chunk, and left only a few. */
     private boolean hasFewSurvivors(Partition partition, SelectionIndexChunk chunk)
             throws IOException {
-        if (!partition.chunks.outline().includes(chunk.first())) {
+        EvictedIndexChunkSummary outline = partition.chunks.outline();
+        if (!outline.includes(chunk.first()) || outline.gapAt(chunk.first(), EXPIRED) != null) {
             return false; // only retired chunks list expired events
         }
         long survivors = survivorsAt(chunk.partitionId(), chunk.first()).count();

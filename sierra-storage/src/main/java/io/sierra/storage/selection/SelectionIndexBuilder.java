@@ -23,6 +23,9 @@ public final class SelectionIndexBuilder {
     /** The open chunks are encoded after this many events, which bounds their memory. */
     private static final int MAX_OPEN_EVENTS = SelectionIndexChunk.MAX_COUNT;
 
+    private static final Comparator<EncodedIndexChunk> BY_PARTITION =
+            Comparator.comparingInt(part -> part.chunk().partitionId());
+
     private final Int2ObjectHashMap<IndexChunkBuilder> open = new Int2ObjectHashMap<>();
     private final List<EncodedIndexChunk> encoded = new ArrayList<>();
     private final byte[] text =
@@ -127,7 +130,7 @@ public final class SelectionIndexBuilder {
     public void joinChunks() throws IOException {
         encodeOpenChunks();
         List<EncodedIndexChunk> parts = new ArrayList<>(encoded);
-        parts.sort(Comparator.comparingInt(part -> part.chunk().partitionId()));
+        parts.sort(BY_PARTITION);
         encoded.clear();
         for (EncodedIndexChunk part : parts) {
             SelectionIndexChunk chunk = part.chunk();
@@ -141,6 +144,7 @@ public final class SelectionIndexBuilder {
     /** Atomically creates or replaces a file. */
     public SelectionIndexFile writeTo(Device device, UUID storeId, String path) throws IOException {
         encodeOpenChunks();
+        encoded.sort(BY_PARTITION);
         return SelectionIndexFile.write(device, storeId, path, encoded);
     }
 }

@@ -49,6 +49,10 @@ record SelectionIndexChunk(
         return first + count;
     }
 
+    boolean covers(long sequence) {
+        return first <= sequence && sequence < end();
+    }
+
     /** Returns false if the chunk has only expired events and state records. */
     boolean hasTimes() {
         return lastNanos != Long.MIN_VALUE;

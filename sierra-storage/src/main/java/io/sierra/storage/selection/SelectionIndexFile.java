@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /**
  * An immutable file of the {@link SelectionIndex}, which lists events by name and stream category.
@@ -30,15 +30,39 @@ public final class SelectionIndexFile {
     private static final int HEAP_BYTES_PER_FILE = 500;
     private static final int HEAP_BYTES_PER_CHUNK = 170;
 
-    private final Device device;
-    private final String path;
+    private final Handle file;
     private final List<StoredChunk> chunks = new ArrayList<>();
 
+    /** Reads one version of a file. Compared by identity, because versions share their path. */
+    static final class Handle {
+        private final Device device;
+        private final String path;
+
+        private Handle(Device device, String path) {
+            this.device = device;
+            this.path = path;
+        }
+
+        String path() {
+            return path;
+        }
+
+        private DeviceFile open() throws IOException {
+            return device.openForReading(path);
+        }
+
+        ByteBuffer read(long fileOffset, int lengthBytes) throws IOException {
+            try (DeviceFile in = open()) {
+                return SelectionIndexFile.read(in, fileOffset, lengthBytes);
+            }
+        }
+    }
+
     /** A chunk, and the location of its postings. */
-    record StoredChunk(SelectionIndexChunk chunk, SelectionIndexFile file, long fileOffset) {
+    record StoredChunk(SelectionIndexChunk chunk, Handle file, long fileOffset) {
         /** See {@link PostingListCodec#decode}. */
         void decode(IntPredicate isWanted, ObjIntConsumer<BitSet> sink) throws IOException {
-            try (DeviceFile in = file.device.openForReading(file.path)) {
+            try (DeviceFile in = file.open()) {
                 PostingListCodec.decode(
                         chunk,
                         (offset, length) -> read(in, fileOffset + offset, length),
@@ -49,12 +73,11 @@ public final class SelectionIndexFile {
     }
 
     private SelectionIndexFile(Device device, String path, ByteBuffer table) {
-        this.device = device;
-        this.path = path;
+        this.file = new Handle(device, path);
         for (long offset = 0;
                 table.hasRemaining();
                 offset += chunks.getLast().chunk().lengthBytes()) {
-            chunks.add(new StoredChunk(SelectionIndexChunk.read(table), this, offset));
+            chunks.add(new StoredChunk(SelectionIndexChunk.read(table), file, offset));
         }
     }
 
@@ -114,7 +137,7 @@ public final class SelectionIndexFile {
     }
 
     public String path() {
-        return path;
+        return file.path();
     }
 
     public long heapBytes() {
@@ -125,16 +148,16 @@ public final class SelectionIndexFile {
         return chunks;
     }
 
-    @Nullable StoredChunk chunkAt(int partitionId, long sequence) {
-        for (StoredChunk stored : chunks) {
-            SelectionIndexChunk chunk = stored.chunk;
-            if (chunk.partitionId() == partitionId
-                    && chunk.first() <= sequence
-                    && sequence < chunk.end()) {
-                return stored;
-            }
-        }
-        return null;
+    /** Returns what a retired file keeps on the heap. */
+    public SparseChunkTable sparseTable() {
+        return new SparseChunkTable(file, chunks);
+    }
+
+    /** Returns true if the chunks are in partition order, which 0.10.0 did not always write. */
+    public boolean isSorted() {
+        return IntStream.range(1, chunks.size())
+                .allMatch(i ->
+                        chunks.get(i - 1).chunk.partitionId() <= chunks.get(i).chunk.partitionId());
     }
 
     /** Verifies the checksums of all postings. */
@@ -146,7 +169,7 @@ public final class SelectionIndexFile {
 
     List<EncodedIndexChunk> readAll() throws IOException {
         List<EncodedIndexChunk> all = new ArrayList<>();
-        try (DeviceFile in = device.openForReading(path)) {
+        try (DeviceFile in = file.open()) {
             for (StoredChunk stored : chunks) {
                 all.add(
                         new EncodedIndexChunk(

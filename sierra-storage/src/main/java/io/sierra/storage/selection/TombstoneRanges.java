@@ -2,9 +2,11 @@ package io.sierra.storage.selection;
 
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.segment.SequenceSet.Range;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ranges of a partition's sequences whose events tombstones (deletion records) may have erased
@@ -40,6 +42,21 @@ public record TombstoneRanges(
                 erased,
                 Math.max(lastExpired, last),
                 categoriesWith(tombstone));
+    }
+
+    /**
+     * Narrows a range around a sequence until the tombstones add nothing to a query's result in it.
+     * Returns null if nothing remains.
+     */
+    @Nullable Range gapAt(long sequence, IndexQuery query, Range within) {
+        Range gap = within;
+        if (query.additional().contains(IndexTerms.GAPS)) {
+            gap = trimmed.gapAt(sequence, gap);
+        }
+        if (gap != null && query.names().contains(IndexTerms.ERASED)) {
+            gap = erased.gapAt(sequence, gap);
+        }
+        return gap;
     }
 
     /** Includes bookkeeping, because a feed reports every gap within a trimmed range. */

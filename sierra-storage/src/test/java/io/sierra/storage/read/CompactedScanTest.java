@@ -183,6 +183,7 @@ final class CompactedScanTest {
                         .candidatesAt(
                                 0,
                                 /* sequence= */ 0,
+                                /* isBackwards= */ false,
                                 prefix("account-").withGaps(),
                                 _ -> fail("read the tombstones"));
 
