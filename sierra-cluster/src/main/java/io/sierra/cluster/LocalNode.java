@@ -29,6 +29,7 @@ import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
 import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.PartitionAvailabilityCache;
 import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
@@ -155,6 +156,7 @@ public final class LocalNode implements Node {
                         reader,
                         this::offlineReason,
                         this::connectivity,
+                        this::availabilityVersion,
                         this::readBarrier,
                         options.subscriptionThreads());
         if (remote != null) {
@@ -677,6 +679,21 @@ public final class LocalNode implements Node {
         }
         String reason = store.bucket(partitioning().bucketOf(partitionId)).failure();
         return reason == null ? null : new Failure.PartitionFailed(partitionId, reason);
+    }
+
+    /** See {@link PartitionAvailabilityCache}. Covers all that {@link #offlineReason} reads. */
+    private long availabilityVersion() {
+        for (Bucket bucket : buckets) {
+            if (!(bucket.state() instanceof Bucket.Open(BucketStore open) && open.isIntact())) {
+                return PartitionAvailabilityCache.NO_VERSION;
+            }
+        }
+        if (known == null) {
+            return 0;
+        }
+        return fence() == null && known.offline().isIdle()
+                ? known.version()
+                : PartitionAvailabilityCache.NO_VERSION;
     }
 
     private boolean isServedRemotely(int partitionId) {

@@ -5,6 +5,7 @@ import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.groups.state.GroupMember;
 import io.sierra.groups.state.MemberState;
 import io.sierra.server.info.ClusterNodes;
+import io.sierra.storage.concurrent.Published;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -20,6 +21,9 @@ final class MemberLivenessChecker {
 
     private final long singleIncarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
+    /** The result of {@link #incarnation}; 0 until it is known. */
+    @Published private volatile long knownIncarnation;
+
     MemberLivenessChecker(Node node) {
         this.node = node;
     }
@@ -34,10 +38,14 @@ final class MemberLivenessChecker {
 
     /** Returns a positive number that changes when this server restarts. */
     long incarnation() {
-        ClusterStatus cluster = node.clusterStatus();
-        return cluster == null
-                ? singleIncarnation
-                : ClusterNodes.get(cluster, cluster.nodeIndex()).upSinceMillis();
+        if (knownIncarnation == 0) { // every poll asks, and the status describes all partitions
+            ClusterStatus cluster = node.clusterStatus();
+            knownIncarnation =
+                    cluster == null
+                            ? singleIncarnation
+                            : ClusterNodes.get(cluster, cluster.nodeIndex()).upSinceMillis();
+        }
+        return knownIncarnation;
     }
 
     /** Returns true if a server still runs, which proves that the store has not been restored. */

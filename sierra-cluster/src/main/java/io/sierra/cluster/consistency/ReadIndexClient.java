@@ -32,6 +32,9 @@ public final class ReadIndexClient implements ReadBarriers {
     /** The most voters of which the leader and one other form a majority. */
     private static final int MAX_VOTERS_OF_PAIR = 3;
 
+    /** A barrier on more partitions is cheaper if it covers the whole store. */
+    private static final int MAX_INDIVIDUAL_PARTITIONS = 64;
+
     private final int ownNode;
     private final PartitionMetadataCache known;
     private final ReplicaStateTable table;
@@ -43,6 +46,7 @@ public final class ReadIndexClient implements ReadBarriers {
     private final PendingReadBarriers pending;
     private final TermReportExchange reports;
     private final LeaderRoundExchange rounds;
+    private final StoreReadBarriers wholeStore;
 
     /** By partition id. */
     private final TermReportQuorum[] quorums;
@@ -51,6 +55,9 @@ public final class ReadIndexClient implements ReadBarriers {
     public interface Peers extends PeerMessageSender {
         /** Returns the newest protocol that a node has announced; 0 if it has announced none. */
         int protocolOf(int node);
+
+        /** Returns the nodes with replicas that this node hears, which may include itself. */
+        List<Integer> heardNodes();
 
         boolean hearsMajority();
 
@@ -88,6 +95,15 @@ public final class ReadIndexClient implements ReadBarriers {
                         numbers,
                         nanoClock,
                         this::onConfirmed);
+        this.wholeStore =
+                new StoreReadBarriers(
+                        ownNode,
+                        known.partitionCount(),
+                        table,
+                        peers,
+                        visibility::whenReadable,
+                        numbers,
+                        nanoClock);
         this.quorums = new TermReportQuorum[known.partitionCount()];
         Arrays.setAll(quorums, _ -> new TermReportQuorum());
     }
@@ -104,6 +120,15 @@ public final class ReadIndexClient implements ReadBarriers {
     @Override
     public void await(int[] partitionIds, long ticket, Consumer<@Nullable Failure> then) {
         pending.add(partitionIds, ticket, nanoClock.getAsLong(), then);
+    }
+
+    @Override
+    public void start(int[] partitionIds, Consumer<@Nullable Failure> then) {
+        if (partitionIds.length > MAX_INDIVIDUAL_PARTITIONS) {
+            wholeStore.start(onDone -> ReadBarriers.super.start(partitionIds, onDone), then);
+        } else {
+            ReadBarriers.super.start(partitionIds, then);
+        }
     }
 
     @Override
@@ -204,6 +229,8 @@ public final class ReadIndexClient implements ReadBarriers {
         switch (in.get()) {
             case MessageKinds.FIND_TERMS -> reports.onRequest(node, new MessageReader(in));
             case MessageKinds.TERMS -> onReports(node, new MessageReader(in));
+            case MessageKinds.FIND_NODE_REPORT -> wholeStore.onRequest(node, new MessageReader(in));
+            case MessageKinds.NODE_REPORT -> wholeStore.onResponse(node, new MessageReader(in));
             case MessageKinds.FIND_END -> rounds.onRequest(node, in);
             default -> rounds.onResponse(node, in);
         }
@@ -253,9 +280,11 @@ public final class ReadIndexClient implements ReadBarriers {
                 isCutOff ? Math.min(timeoutNanos, RequestSlot.LOST_NANOS) : timeoutNanos,
                 id -> hearsMajority ? new Failure.NoLeader(id) : new Failure.NoMajority());
         request(pending.wanted(), /* asksAllVoters= */ true);
+        wholeStore.onTick(nowNanos);
     }
 
     public void close() {
         pending.close(new Failure.ShuttingDown());
+        wholeStore.close();
     }
 }

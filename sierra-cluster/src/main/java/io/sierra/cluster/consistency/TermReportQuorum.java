@@ -67,14 +67,27 @@ final class TermReportQuorum {
         return null;
     }
 
+    /** Returns true if a majority of a leader's voters is among the reports of distinct nodes. */
+    static boolean hasMajority(TermReport leader, List<TermReport> reports) {
+        return reports.stream().filter(voter -> confirms(voter, leader)).count()
+                >= majorityOf(leader);
+    }
+
+    private static int majorityOf(TermReport leader) {
+        return leader.voters().size() / 2 + 1;
+    }
+
     private static boolean confirms(Received voter, Received leader) {
-        return voter.report.term() == leader.report.term()
-                && leader.report.voters().contains(voter.report.member());
+        return confirms(voter.report, leader.report);
+    }
+
+    private static boolean confirms(TermReport voter, TermReport leader) {
+        return voter.term() == leader.term() && leader.voters().contains(voter.member());
     }
 
     /** Returns the last request after which both the leader and a majority reported, or 0. */
     private long confirmedNumberOf(Received leader) {
-        int missing = leader.report.voters().size() / 2 + 1;
+        int missing = majorityOf(leader.report);
         for (Received voter : reports) {
             if (confirms(voter, leader)) {
                 missing--;

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
@@ -41,11 +42,14 @@ public final class CatchUpTracker {
     private final IntToLongFunction replicatedEnds;
     private final LongSupplier nanoClock;
     private final Progress[] partitions;
+    private final AtomicInteger currentCount = new AtomicInteger();
     @Published private volatile long tickNanos;
     @Published private volatile long isolatedNanos;
 
-    private static final class Progress {
+    private final class Progress {
+        /** Changed only by {@link #setCurrent}. */
         @Published volatile boolean isCurrent;
+
         final AtomicBoolean isAsking = new AtomicBoolean();
 
         /** The read index that the replica has yet to reach, or null. */
@@ -55,6 +59,13 @@ public final class CatchUpTracker {
         long targetIndex;
 
         long targetNanos;
+
+        synchronized void setCurrent(boolean isNowCurrent) {
+            if (isCurrent != isNowCurrent) {
+                currentCount.addAndGet(isNowCurrent ? 1 : -1);
+                isCurrent = isNowCurrent;
+            }
+        }
     }
 
     /** A read index, and when it was requested. */
@@ -88,7 +99,7 @@ public final class CatchUpTracker {
     public void onSteadyTick(boolean hearsMajority, List<Integer> unheard) {
         long now = nanoClock.getAsLong();
         checkIsolation(now, hearsMajority);
-        unheard.forEach(id -> partitions[id].isCurrent = false);
+        unheard.forEach(id -> partitions[id].setCurrent(false));
         tickNanos = now;
     }
 
@@ -96,7 +107,7 @@ public final class CatchUpTracker {
         if (!hearsMajority || now - tickNanos > PROMPT_NANOS) {
             isolatedNanos = now;
             for (Progress progress : partitions) {
-                progress.isCurrent = false;
+                progress.setCurrent(false);
             }
         }
     }
@@ -115,10 +126,16 @@ public final class CatchUpTracker {
                 progress.targetNanos = now;
             }
             if (isLate || !hearsLeader.test(id)) {
-                progress.isCurrent = false;
+                progress.setCurrent(false);
             }
         }
         tickNanos = now; // last, because this write ends a pause for other threads
+    }
+
+    /** Returns true if no partition {@link #isCatchingUp}; false if some partition may be. */
+    public boolean areAllCurrent() {
+        return nanoClock.getAsLong() - tickNanos <= PROMPT_NANOS
+                && currentCount.get() == partitions.length;
     }
 
     /**
@@ -139,7 +156,7 @@ public final class CatchUpTracker {
         }
         Answer answer = progress.answer;
         if (answer != null && now - answer.askedNanos <= PROMPT_NANOS) {
-            progress.isCurrent = replicatedEnds.applyAsLong(partitionId) >= answer.end;
+            progress.setCurrent(replicatedEnds.applyAsLong(partitionId) >= answer.end);
             if (progress.isCurrent) {
                 progress.answer = null;
             }

@@ -97,6 +97,12 @@ public final class ClusterConnectivity implements LeaderConnectivity {
         return nodes.get().stream().anyMatch(node -> !hears(node) && !heartbeats.hasEnded(node));
     }
 
+    @Override
+    public List<Integer> heardNodes() {
+        return nodes.get().stream().filter(this::hears).toList();
+    }
+
+    @Override
     public boolean hearsLeader(int partitionId) {
         return hears(known.heardLeaderOf(partitionId));
     }

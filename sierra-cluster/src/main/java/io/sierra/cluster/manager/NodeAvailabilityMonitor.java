@@ -132,6 +132,11 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     }
 
     @Override
+    public boolean areAllCurrent() {
+        return catchUp.areAllCurrent();
+    }
+
+    @Override
     public String hang() {
         long seconds = thread.overdue().toSeconds();
         return seconds < HANG_SECONDS

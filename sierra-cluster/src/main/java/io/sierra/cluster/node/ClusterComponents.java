@@ -492,6 +492,11 @@ final class ClusterComponents {
         }
 
         @Override
+        public List<Integer> heardNodes() {
+            return monitors.connectivity().heardNodes();
+        }
+
+        @Override
         public boolean hearsMajority() {
             return monitors.connectivity().hearsMajority();
         }

@@ -36,6 +36,8 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
             case MessageKinds.PROTOCOL_AGREEMENT -> components.manager.onProtocolAgreement(message);
             case MessageKinds.FIND_TERMS,
                     MessageKinds.TERMS,
+                    MessageKinds.FIND_NODE_REPORT,
+                    MessageKinds.NODE_REPORT,
                     MessageKinds.FIND_END,
                     MessageKinds.END ->
                     components.readIndex.onMessage(node, message);

@@ -140,6 +140,13 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
+    public @Nullable EventReader handOverPrefetched() {
+        return prefetched == null || prefetched.isEmpty()
+                ? null
+                : new ClusterReader(this, others, timeout, prefetched.handOver());
+    }
+
+    @Override
     public boolean isPrefetched(int partitionId, long sequence) {
         return prefetched != null && prefetched.covers(partitionId, sequence);
     }

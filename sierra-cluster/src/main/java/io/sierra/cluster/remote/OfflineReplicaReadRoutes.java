@@ -58,6 +58,11 @@ public final class OfflineReplicaReadRoutes {
         return storeFailures.apply(partitionId) instanceof Failure.PartitionFailed;
     }
 
+    /** Returns true if no partition is being polled. */
+    public boolean isIdle() {
+        return states.isEmpty();
+    }
+
     Route routeOf(int partitionId) {
         State state = states.get(partitionId);
         if (state != null) {

@@ -416,7 +416,7 @@ public final class PartitionMetadataCache {
 
     /** Caps a local end sequence at the point where the local log diverges from other replicas. */
     long commonEnd(int partitionId, long end) {
-        Conflict conflict = table.viewOf(partitionId).conflict();
+        Conflict conflict = table.conflictOf(partitionId);
         return conflict == null ? end : Math.min(end, conflict.firstSequence());
     }
 

@@ -8,6 +8,7 @@ import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -18,9 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prefetches and buffers the events of many remote partitions with batched requests, while one
- * reply to a client is built. For whatever is missing here, the reader sends an ordinary request,
- * which also handles failures. Not thread-safe.
+ * Prefetches and buffers the events of many remote partitions with batched requests, while a reply
+ * to a client is built, or several consecutive replies. For whatever is missing here, the reader
+ * sends an ordinary request, which also handles failures. Not thread-safe.
  */
 final class PrefetchedScans {
     /** Each further batch from a node asks for this many times more events. */
@@ -28,14 +29,21 @@ final class PrefetchedScans {
 
     private static final long MAX_EVENTS = 1 << 16;
 
+    /** The heap that a {@link Chunk} takes without its events. */
+    private static final int CHUNK_BYTES = 112;
+
     private final RemoteReadClient others;
-    private final Map<Integer, Buffer> buffers = new HashMap<>();
+    private Map<Integer, Buffer> buffers = new HashMap<>();
     private final Map<Integer, Long> eventsByNode = new HashMap<>();
     private long bytesLeft;
     private IndexQuery query = IndexQuery.ALL;
 
     /** Consecutive events of a partition, which include the events of a query. */
     private record Chunk(byte[] events, long next, IndexQuery query) {
+        boolean endsBefore(long sequence) {
+            return next != ScanRange.NO_MORE && next <= sequence;
+        }
+
         boolean serves(ReadRequest.PartitionEvents request) {
             return query.isAll()
                     || (query.covers(request.query())
@@ -55,11 +63,39 @@ final class PrefetchedScans {
         long next;
 
         long lastNanos;
+        long heapBytes;
 
         Buffer(PartitionScan scan, int node) {
             this.scan = scan;
             this.node = node;
             this.next = scan.range().first();
+        }
+
+        void add(Chunk chunk) {
+            chunks.put(next, chunk);
+            heapBytes += CHUNK_BYTES + chunk.events.length;
+            next = chunk.next == next ? ScanRange.NO_MORE : chunk.next;
+        }
+
+        @Nullable Chunk chunkAt(long sequence) {
+            Map.Entry<Long, Chunk> found = chunks.floorEntry(sequence);
+            Chunk chunk = found == null ? null : found.getValue();
+            return chunk == null || chunk.endsBefore(sequence) ? null : chunk;
+        }
+
+        /** A new tombstone changes the watermark, so the same watermark means the same events. */
+        boolean isContinuedBy(PartitionScan later) {
+            long first = later.range().first();
+            return later.watermark() == scan.watermark()
+                    && later.range().last() == scan.range().last()
+                    && later.range().selection().equals(scan.range().selection())
+                    && (first == next || chunkAt(first) != null);
+        }
+
+        void dropBefore(long sequence) {
+            while (!chunks.isEmpty() && chunks.firstEntry().getValue().endsBefore(sequence)) {
+                heapBytes -= CHUNK_BYTES + chunks.pollFirstEntry().getValue().events.length;
+            }
         }
     }
 
@@ -67,22 +103,58 @@ final class PrefetchedScans {
         this.others = others;
     }
 
-    /** Replaces the contents with the start of the given scans, asking all nodes concurrently. */
+    boolean isEmpty() {
+        return buffers.isEmpty();
+    }
+
+    /** Moves the contents to a new object, which another thread may use. */
+    PrefetchedScans handOver() {
+        PrefetchedScans successor = new PrefetchedScans(others);
+        successor.buffers = buffers;
+        successor.query = query;
+        buffers = new HashMap<>();
+        return successor;
+    }
+
+    /**
+     * Replaces the contents with the start of the given scans, asking all nodes concurrently for
+     * the scans that continue no buffer.
+     */
     void fetch(List<PartitionScan> scans, double eventsPerScan, IndexQuery newQuery)
             throws IOException {
+        Map<Integer, Buffer> earlier = newQuery.equals(query) && leavesRoom() ? buffers : Map.of();
         query = newQuery;
-        buffers.clear();
+        buffers = new HashMap<>();
         eventsByNode.clear();
         bytesLeft = Share.PREFETCH_PER_FEED_PAGE.bytes();
+        Set<Integer> nodesToAsk = new HashSet<>();
         for (PartitionScan scan : scans) {
-            others.liveHolderOf(scan.partitionId())
-                    .ifPresent(node -> {
-                        buffers.put(scan.partitionId(), new Buffer(scan, node));
-                        eventsByNode.merge(node, 1L, Long::sum);
-                    });
+            Buffer kept = earlier.get(scan.partitionId());
+            if (kept != null && kept.isContinuedBy(scan)) {
+                kept.dropBefore(scan.range().first());
+                add(kept);
+            } else {
+                others.liveHolderOf(scan.partitionId())
+                        .ifPresent(node -> {
+                            add(new Buffer(scan, node));
+                            nodesToAsk.add(node);
+                        });
+            }
         }
         eventsByNode.replaceAll((_, count) -> (long) Math.ceil(count * eventsPerScan));
-        fetchFrom(eventsByNode.keySet());
+        fetchFrom(nodesToAsk);
+    }
+
+    /** Returns false if keeping the buffers would leave too little heap for further batches. */
+    private boolean leavesRoom() {
+        return buffers.values().stream().mapToLong(buffer -> buffer.heapBytes).sum()
+                <= Share.PREFETCH_PER_FEED_PAGE.bytes() / 2;
+    }
+
+    private void add(Buffer buffer) {
+        buffers.put(buffer.scan.partitionId(), buffer);
+        eventsByNode.merge(buffer.node, 1L, Long::sum);
+        bytesLeft -= buffer.heapBytes;
     }
 
     private void fetchFrom(Set<Integer> nodes) throws IOException {
@@ -128,9 +200,7 @@ final class PrefetchedScans {
             byte[] events = in.bytes();
             boolean isComplete =
                     query.isAll() || !new EventPage(ByteBuffer.wrap(events)).hasSkipped();
-            buffer.chunks.put(
-                    buffer.next, new Chunk(events, next, isComplete ? IndexQuery.ALL : query));
-            buffer.next = next == buffer.next ? ScanRange.NO_MORE : next;
+            buffer.add(new Chunk(events, next, isComplete ? IndexQuery.ALL : query));
         }
     }
 
@@ -156,11 +226,8 @@ final class PrefetchedScans {
                     buffer.node, (_, events) -> Math.min(GROWTH * events, MAX_EVENTS));
             fetchFrom(Set.of(buffer.node));
         }
-        Map.Entry<Long, Chunk> found = buffer.chunks.floorEntry(range.first());
-        Chunk chunk = found == null ? null : found.getValue();
-        if (chunk == null
-                || !chunk.serves(request)
-                || (chunk.next != ScanRange.NO_MORE && chunk.next <= range.first())) {
+        Chunk chunk = buffer.chunkAt(range.first());
+        if (chunk == null || !chunk.serves(request)) {
             return null;
         }
         return new ReadResponse.Found(

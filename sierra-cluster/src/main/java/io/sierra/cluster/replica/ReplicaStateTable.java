@@ -1,8 +1,11 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.storage.concurrent.Published;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -22,6 +25,14 @@ public final class ReplicaStateTable {
     private final AtomicReferenceArray<ReplicaStateSnapshot> views;
     private final AtomicReferenceArray<@Nullable PublishedTerm> terms;
     private final AtomicLong version = new AtomicLong();
+    private final AtomicLong termsVersion = new AtomicLong(1);
+
+    /** Guarded by this. */
+    private @Nullable PublishedTerms publishedTerms;
+
+    /** Spares most readers of a watermark the access to the partition's view. */
+    @Published private volatile boolean hasHadConflict;
+
     @Published private volatile IntConsumer onLeaderChanged = _ -> {};
 
     @Published private volatile IntSupplier minimumVoters = () -> 1;
@@ -67,9 +78,31 @@ public final class ReplicaStateTable {
         return published == null ? null : published.report(partitionId);
     }
 
+    /** Returns the current terms of all local replicas. */
+    public synchronized PublishedTerms publishedTerms() {
+        long current = termsVersion.get();
+        if (publishedTerms == null || publishedTerms.version() != current) {
+            SortedMap<Integer, PublishedTerm> all = new TreeMap<>();
+            for (int id = 0; id < terms.length(); id++) {
+                PublishedTerm term = terms.get(id);
+                if (term != null) {
+                    all.put(id, term);
+                }
+            }
+            publishedTerms = new PublishedTerms(current, all);
+        }
+        return publishedTerms;
+    }
+
+    /** Returns where the local replica's log diverges from the other replicas, or null. */
+    public @Nullable Conflict conflictOf(int partitionId) {
+        return hasHadConflict ? views.get(partitionId).conflict() : null;
+    }
+
     void setTerm(int partitionId, @Nullable PublishedTerm term) {
         if (!Objects.equals(term, terms.get(partitionId))) {
             terms.set(partitionId, term);
+            termsVersion.incrementAndGet();
         }
     }
 
@@ -80,6 +113,9 @@ public final class ReplicaStateTable {
     }
 
     public void setView(int partitionId, ReplicaStateSnapshot view) {
+        if (view.conflict() != null) {
+            hasHadConflict = true;
+        }
         if (!view.differsOnlyByCommits(views.getAndSet(partitionId, view))) {
             version.incrementAndGet();
         }

@@ -17,6 +17,11 @@ public interface NodeAvailability {
         return false;
     }
 
+    /** Returns true if no partition {@link #isCatchingUp}; false if some partition may be. */
+    default boolean areAllCurrent() {
+        return true;
+    }
+
     /** Describes a network fault that clients can avoid at another node; empty if there is none. */
     default String brokenLink() {
         return "";

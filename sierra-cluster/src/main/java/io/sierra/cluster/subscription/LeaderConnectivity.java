@@ -1,6 +1,7 @@
 package io.sierra.cluster.subscription;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -27,6 +28,16 @@ public interface LeaderConnectivity {
 
     /** Returns the id of a partition whose new events this node may miss, or {@link #COMPLETE}. */
     int firstUnheard(int[] partitionIds);
+
+    /** Returns true if this node leads a partition, or is in contact with its leader. */
+    default boolean hearsLeader(int partitionId) {
+        return firstUnheard(new int[] {partitionId}) == COMPLETE;
+    }
+
+    /** Returns the nodes with replicas that this node is in contact with, itself included. */
+    default List<Integer> heardNodes() {
+        return List.of();
+    }
 
     /** Returns true if this node is in contact with a majority of the cluster, itself included. */
     default boolean hearsMajority() {

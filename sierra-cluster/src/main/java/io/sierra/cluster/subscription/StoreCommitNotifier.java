@@ -19,6 +19,7 @@ final class StoreCommitNotifier extends CoalescingTask {
     private final int partitionCount;
     private final EventReader reader;
     private final IntFunction<@Nullable Failure> offlineReason;
+    private final PartitionAvailabilityCache availability;
     private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
 
     /** The sum of all watermarks at the last notification. */
@@ -30,11 +31,13 @@ final class StoreCommitNotifier extends CoalescingTask {
             int partitionCount,
             EventReader reader,
             IntFunction<@Nullable Failure> offlineReason,
+            PartitionAvailabilityCache availability,
             Executor executor) {
         super(executor);
         this.partitionCount = partitionCount;
         this.reader = reader;
         this.offlineReason = offlineReason;
+        this.availability = availability;
     }
 
     /** Adds a watcher, which must not block, and must read the log once more after this call. */
@@ -75,6 +78,8 @@ final class StoreCommitNotifier extends CoalescingTask {
     }
 
     private boolean isAnyOffline() {
-        return IntStream.range(0, partitionCount).anyMatch(id -> offlineReason.apply(id) != null);
+        return !availability.areOnline(partitionCount)
+                && IntStream.range(0, partitionCount)
+                        .anyMatch(id -> offlineReason.apply(id) != null);
     }
 }

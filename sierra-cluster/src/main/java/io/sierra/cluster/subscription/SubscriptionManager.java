@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,7 @@ public final class SubscriptionManager implements AutoCloseable {
     private final EventReader reader;
     private final IntFunction<@Nullable Failure> offlineReason;
     private final Supplier<LeaderConnectivity> connectivity;
+    private final PartitionAvailabilityCache availability;
     private final ThreadPoolExecutor threads;
 
     /** Virtual threads for reads that may block on another node. */
@@ -86,6 +88,7 @@ public final class SubscriptionManager implements AutoCloseable {
      * @param offlineReason returns why a partition, which may not exist, can receive no events, or
      *     null; returns {@link Failure.PartitionLoading} until {@link #onLoaded}
      * @param connectivity not called before this constructor returns
+     * @param availabilityVersion see {@link PartitionAvailabilityCache}
      * @param readBarrier see {@code Node.readBarrier}
      * @param threadCount threads that read the log for subscriptions, at least 1
      */
@@ -94,6 +97,7 @@ public final class SubscriptionManager implements AutoCloseable {
             EventReader reader,
             IntFunction<@Nullable Failure> offlineReason,
             Supplier<LeaderConnectivity> connectivity,
+            LongSupplier availabilityVersion,
             Function<int[], CompletableFuture<@Nullable Failure>> readBarrier,
             int threadCount) {
         this.partitioning = partitioning;
@@ -101,6 +105,14 @@ public final class SubscriptionManager implements AutoCloseable {
         this.reader = reader;
         this.offlineReason = offlineReason;
         this.connectivity = connectivity;
+        this.availability =
+                new PartitionAvailabilityCache(
+                        partitioning.partitionCount(),
+                        reader,
+                        id -> offlineReason.apply(id) == null,
+                        connectivity,
+                        availabilityVersion,
+                        owner::nanoTime);
         this.clusterGuard = new ClusterStalenessGuard(owner, readBarrier);
         this.threads =
                 new ThreadPoolExecutor(
@@ -115,16 +127,27 @@ public final class SubscriptionManager implements AutoCloseable {
         this.timer.setRemoveOnCancelPolicy(true);
         this.tails =
                 new WatcherRegistry(
-                        partitioning, reader, owner::offlineReason, threads, remoteReadThreads);
+                        partitioning,
+                        reader,
+                        owner::offlineReason,
+                        availability::areOnline,
+                        threads,
+                        remoteReadThreads);
         this.commits =
                 new StoreCommitNotifier(
-                        partitioning.partitionCount(), reader, owner::offlineReason, threads);
+                        partitioning.partitionCount(),
+                        reader,
+                        owner::offlineReason,
+                        availability,
+                        threads);
     }
 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
         boolean isNear =
-                reader.nearby() == reader || IntStream.of(partitionIds).allMatch(reader::isNear);
+                reader.nearby() == reader
+                        || availability.areNear(partitionIds.length)
+                        || IntStream.of(partitionIds).allMatch(reader::isNear);
         return isNear ? threads : remoteReadThreads;
     }
 
@@ -186,6 +209,14 @@ public final class SubscriptionManager implements AutoCloseable {
             }
         }
         return problemWithCount(partitionIds.length);
+    }
+
+    /**
+     * Returns true if no partition has a {@linkplain #problemOf problem} or an unknown leader.
+     * Otherwise, a consumer must check its {@code count} partitions one by one.
+     */
+    public boolean areAllAvailable(int count) {
+        return availability.areAvailable(count);
     }
 
     /** Returns why this node currently receives no events of a partition, or null if it does. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The registry of the watchers that wait for events of partitions and streams. Thread-safe. */
@@ -17,16 +18,25 @@ final class WatcherRegistry {
     private final List<BucketCommitNotifier> buckets = new ArrayList<>();
     private final List<PartitionEventNotifier> partitions = new ArrayList<>();
 
-    /** Creates the registry; reads from other nodes run on {@code blockingExecutor}. */
+    /**
+     * Creates the registry; reads from other nodes run on {@code blockingExecutor}.
+     *
+     * @param areOnline see {@link PartitionAvailabilityCache#areOnline}
+     */
     WatcherRegistry(
             Partitioning partitioning,
             EventReader reader,
             IntFunction<@Nullable Failure> offlineReason,
+            IntPredicate areOnline,
             Executor executor,
             Executor blockingExecutor) {
         this.partitioning = partitioning;
+        long[] announced = new long[partitioning.partitionCount()];
+        BucketCommitNotifier.Partitions shared =
+                new BucketCommitNotifier.Partitions(
+                        partitions, announced, reader, offlineReason, areOnline);
         for (int id = 0; id < partitioning.bucketCount(); id++) {
-            buckets.add(new BucketCommitNotifier(offlineReason, executor));
+            buckets.add(new BucketCommitNotifier(shared, executor));
         }
         for (int id = 0; id < partitioning.partitionCount(); id++) {
             partitions.add(new PartitionEventNotifier(id, reader, blockingExecutor));

@@ -45,6 +45,12 @@ public final class MessageKinds {
     /** Response to {@link #FIND_TERMS}. */
     public static final byte TERMS = 64;
 
+    /** Like {@link #FIND_TERMS}, for all of the receiver's replicas. Since protocol 14. */
+    public static final byte FIND_NODE_REPORT = 65;
+
+    /** Response to {@link #FIND_NODE_REPORT}. */
+    public static final byte NODE_REPORT = 66;
+
     /** Partition metadata, sent by leaders to nodes without a replica. */
     public static final byte METADATA = 60;
 

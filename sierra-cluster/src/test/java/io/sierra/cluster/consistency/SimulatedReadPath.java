@@ -12,6 +12,7 @@ import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -69,6 +70,11 @@ public final class SimulatedReadPath {
                             }
 
                             @Override
+                            public List<Integer> heardNodes() {
+                                return List.of();
+                            }
+
+                            @Override
                             public boolean hearsMajority() {
                                 return true;
                             }
@@ -105,6 +111,8 @@ public final class SimulatedReadPath {
         switch (message[0]) {
             case MessageKinds.FIND_TERMS,
                     MessageKinds.TERMS,
+                    MessageKinds.FIND_NODE_REPORT,
+                    MessageKinds.NODE_REPORT,
                     MessageKinds.FIND_END,
                     MessageKinds.END ->
                     readIndex.onMessage(node, message);

@@ -26,6 +26,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the read barriers of whole nodes in virtual time, and counts their messages. */
 final class ReadBarrierSimulationTest {
+    /** Enough for a barrier on the whole store. */
+    private static final int MANY_PARTITIONS = 65;
+
     private static final int APART = 1;
 
     private final List<byte[]> sent = new ArrayList<>();
@@ -162,6 +165,73 @@ final class ReadBarrierSimulationTest {
         assertThat(sentOfKind(MessageKinds.FIND_TERMS)).hasSize(2);
         assertThat(sentOfKind(MessageKinds.TERMS)).allMatch(message -> message.length < 64 * 16);
         assertThat(sent).noneMatch(message -> message[0] >= MessageKinds.PROBE);
+    }
+
+    private static CompletableFuture<@Nullable Failure> readAll(SimulatedClusterNode node) {
+        return read(node, IntStream.range(0, MANY_PARTITIONS).toArray());
+    }
+
+    @Test
+    void readOfManyPartitions_transfersOnlyEnds_andSeesEarlierAppends() throws IOException {
+        formCluster(4, MANY_PARTITIONS);
+        assertThat(resultOf(readAll(node(0)))).isNull();
+        sent.clear();
+
+        for (int id = 0; id < 8; id++) {
+            assertThat(resultOf(node(1).append(id))).isInstanceOf(AppendResult.Appended.class);
+            assertThat(resultOf(readAll(node(0)))).isNull();
+            assertThat(node(0).remote.reader().watermark(id)).isOne();
+        }
+
+        assertThat(sentOfKind(MessageKinds.FIND_TERMS)).isEmpty();
+        assertThat(sentOfKind(MessageKinds.NODE_REPORT))
+                .hasSize(8 * 3)
+                .allMatch(message -> message.length < MANY_PARTITIONS);
+    }
+
+    @Test
+    void readOfManyPartitions_neverUsesARoundThatWasSentBeforeIt() throws IOException {
+        formCluster(3, MANY_PARTITIONS);
+        List<Runnable> responses = new ArrayList<>();
+        leader().transport.interceptor =
+                (_, message, delivery) -> {
+                    if (message[0] == MessageKinds.NODE_REPORT) {
+                        responses.add(delivery);
+                    } else {
+                        delivery.run();
+                    }
+                };
+        var before = readAll(follower());
+        await(() -> !responses.isEmpty());
+        var after = readAll(follower());
+
+        responses.getFirst().run();
+
+        assertThat(resultOf(before)).isNull();
+        assertThat(after).isNotDone();
+        assertThat(resultOf(after)).as("without the second response").isNull();
+        assertThat(sentOfKind(MessageKinds.FIND_TERMS)).isNotEmpty();
+    }
+
+    @Test
+    void readOfManyPartitions_failsOnADeposedLeader_andSeesItsSuccessors() throws IOException {
+        formCluster(3, MANY_PARTITIONS);
+        SimulatedClusterNode deposed = leader();
+        SimulatedClusterNode other = follower();
+        assertThat(resultOf(readAll(deposed))).isNull();
+        assertThat(resultOf(readAll(other))).isNull();
+
+        deposed.machine.network = APART;
+        assertThat(resultOf(readAll(deposed))).isNotNull();
+        site.pass(5 * SECOND);
+        append(other);
+        sent.clear();
+        assertThat(resultOf(readAll(other))).isNull();
+        assertThat(sentOfKind(MessageKinds.FIND_TERMS)).isEmpty();
+
+        deposed.machine.network = 0;
+        await(() -> resultOf(readAll(deposed)) == null);
+        assertThat(deposed.remote.reader().watermark(0)).isOne();
     }
 
     @Test

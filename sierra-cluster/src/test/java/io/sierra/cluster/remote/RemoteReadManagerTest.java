@@ -42,6 +42,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -497,6 +498,25 @@ final class RemoteReadManagerTest {
         var _ = appendLargeEvents();
         assertThat(readPrefetched(0, EVENTS + 1, EVENTS + 2)).isEqualTo(upTo(EVENTS + 2));
         assertThat(sent).filteredOn(ReadRequest.ScanBatch.class::isInstance).hasSize(3);
+    }
+
+    @Test
+    void handedOverPrefetch_servesTheNextReply_unlessTheWatermarkHasChanged() throws IOException {
+        EventReader first = reader().batching();
+        first.prefetch(Stream.of(PartitionScan.of(partitionId, 0, 100)), 10, IndexQuery.ALL);
+        EventReader second = Objects.requireNonNull(first.handOverPrefetched());
+        List<Long> sequences = new ArrayList<>();
+        EventVisitor visitor = event -> sequences.add(event.partitionSequence());
+
+        second.prefetch(Stream.of(PartitionScan.of(partitionId, 3, 100)), 10, IndexQuery.ALL);
+        second.scanPartition(partitionId, 3, 4, 2, 100, visitor);
+        assertThat(sent).hasSize(1);
+
+        second.prefetch(Stream.of(PartitionScan.of(partitionId, 5, 101)), 10, IndexQuery.ALL);
+        second.scanPartition(partitionId, 5, 6, 2, 101, visitor);
+        assertThat(sent).hasSize(2);
+        assertThat(sequences).containsExactly(3L, 4L, 5L, 6L);
+        assertThat(first.handOverPrefetched()).isNull();
     }
 
     @Test

@@ -80,6 +80,7 @@ final class LongPollTest {
                         node.reader(),
                         _ -> serviceProblem(),
                         () -> LeaderConnectivity.ALONE,
+                        () -> PartitionAvailabilityCache.NO_VERSION,
                         node::readBarrier,
                         2);
     }
@@ -294,6 +295,7 @@ final class LongPollTest {
                         oneByOne(node.reader()),
                         _ -> serviceProblem(),
                         () -> LeaderConnectivity.ALONE,
+                        () -> PartitionAvailabilityCache.NO_VERSION,
                         node::readBarrier,
                         2);
 

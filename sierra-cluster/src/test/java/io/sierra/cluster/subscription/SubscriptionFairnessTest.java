@@ -114,6 +114,7 @@ final class SubscriptionFairnessTest {
                         log,
                         _ -> null,
                         () -> LeaderConnectivity.ALONE,
+                        () -> PartitionAvailabilityCache.NO_VERSION,
                         StalenessGuard.NONE::readBarrier,
                         1)) {
             start(subscriptions, IntStream.range(0, MANY).mapToObj(i -> "s" + i).toList());

@@ -40,7 +40,12 @@ final class WatcherRegistryTest {
     private final AtomicReference<@Nullable Failure> offlineReason = new AtomicReference<>();
     private final WatcherRegistry tails =
             new WatcherRegistry(
-                    new Partitioning(2, 1), log, _ -> offlineReason.get(), executor, executor);
+                    new Partitioning(2, 1),
+                    log,
+                    _ -> offlineReason.get(),
+                    _ -> false,
+                    executor,
+                    executor);
 
     private static final class CountingWatcher implements EventWatcher {
         final AtomicInteger arrivals = new AtomicInteger();
@@ -198,7 +203,8 @@ final class WatcherRegistryTest {
         SplittableRandom ofAppender = random.split();
         try (ExecutorService threads = Executors.newFixedThreadPool(1)) {
             WatcherRegistry live =
-                    new WatcherRegistry(new Partitioning(2, 1), log, _ -> null, threads, threads);
+                    new WatcherRegistry(
+                            new Partitioning(2, 1), log, _ -> null, _ -> false, threads, threads);
             Thread appender =
                     Thread.ofPlatform()
                             .start(() -> {

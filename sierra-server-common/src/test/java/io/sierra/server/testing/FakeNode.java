@@ -10,6 +10,7 @@ import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.PartitionAvailabilityCache;
 import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -123,6 +124,7 @@ public final class FakeNode implements Node {
                         reader,
                         this::failureOf,
                         () -> connectivity,
+                        () -> PartitionAvailabilityCache.NO_VERSION,
                         this::readBarrier,
                         2);
         this.mailboxes = new ArrayList<>();

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -64,6 +65,9 @@ final class PartitionLog {
 
     /** True if an entry with events was ever appended, even if that entry was later replaced. */
     @Published private volatile boolean hasHadEvents;
+
+    /** Set before {@link #damage}, and shared by the logs of an open bucket. */
+    @Published private volatile AtomicBoolean isAnyDamaged = new AtomicBoolean();
 
     /** Creates an empty log. {@code onFailure} gets the partition id when it goes offline. */
     PartitionLog(int partitionId, IntConsumer onFailure) {
@@ -165,9 +169,18 @@ final class PartitionLog {
         return failures.get();
     }
 
+    /** Sets a flag if the partition is offline, or when it goes offline. */
+    void reportDamageTo(AtomicBoolean flag) {
+        isAnyDamaged = flag;
+        if (damage != null) {
+            flag.set(true);
+        }
+    }
+
     /** Takes the partition offline while a segment is healed. The first reason is kept. */
     void suspend(String reason) {
         if (damage == null) {
+            isAnyDamaged.set(true);
             damage = reason;
             onFailure.accept(partitionId());
         }

@@ -3,15 +3,18 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.Partitioning;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** Finds the logs of a bucket by partition id. Immutable. */
+/** Finds the logs of a bucket by partition id. Thread-safe. */
 final class PartitionLogTable {
     private final int bucketId;
     private final int bucketCount;
 
     /** Indexed by partition id / {@link #bucketCount}. */
     private final PartitionLog[] logs;
+
+    private final AtomicBoolean isAnyDamaged = new AtomicBoolean();
 
     PartitionLogTable(int bucketId, Partitioning partitioning, Collection<PartitionLog> logs) {
         this.bucketId = bucketId;
@@ -20,6 +23,11 @@ final class PartitionLogTable {
                 logs.stream()
                         .sorted(Comparator.comparingInt(PartitionLog::partitionId))
                         .toArray(PartitionLog[]::new);
+        logs.forEach(log -> log.reportDamageTo(isAnyDamaged));
+    }
+
+    boolean isAnyDamaged() {
+        return isAnyDamaged.get();
     }
 
     PartitionLog get(int partitionId) {

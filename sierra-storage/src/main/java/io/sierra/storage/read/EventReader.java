@@ -9,7 +9,6 @@ import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.segment.LostEventRange;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +28,11 @@ public interface EventReader {
 
     /** Returns the watermarks of all partitions, indexed by partition id. */
     default long[] watermarks(Partitioning partitioning) {
-        return IntStream.range(0, partitioning.partitionCount())
-                .mapToLong(this::watermark)
-                .toArray();
+        long[] watermarks = new long[partitioning.partitionCount()];
+        for (int id = 0; id < watermarks.length; id++) {
+            watermarks[id] = watermark(id);
+        }
+        return watermarks;
     }
 
     /** Returns true if this node has all committed events of a partition, so reads are local. */
@@ -87,6 +88,14 @@ public interface EventReader {
      */
     default void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query)
             throws IOException {}
+
+    /**
+     * Moves the events that were prefetched from other nodes to a new view, whose {@link #prefetch}
+     * keeps those of the partitions with the same watermark. Returns null if there are none.
+     */
+    default @Nullable EventReader handOverPrefetched() {
+        return null;
+    }
 
     /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
     default boolean isPrefetched(int partitionId, long sequence) {

@@ -6,6 +6,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.subscription.LeaderConnectivity;
+import io.sierra.cluster.subscription.PartitionAvailabilityCache;
 import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -35,6 +36,7 @@ final class SimulatedNode implements Node {
                         reader,
                         this::failureOf,
                         () -> LeaderConnectivity.ALONE,
+                        () -> PartitionAvailabilityCache.NO_VERSION,
                         this::readBarrier,
                         /* threadCount= */ 1);
         Scheduler.process().start(this::replicate);

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.MultiPartitionLongPoll;
 import io.sierra.protocol.reply.Failure;
@@ -13,6 +14,7 @@ import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -87,7 +89,11 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
      * @throws RefusedException if the poll can wait no longer
      */
     final boolean awaitsCatchUp(IntStream partitionIds, boolean mayWait) {
-        int[] behind = partitionIds.filter(node.availability()::isCatchingUp).toArray();
+        NodeAvailability availability = node.availability();
+        int[] behind =
+                availability.areAllCurrent()
+                        ? new int[0]
+                        : partitionIds.filter(availability::isCatchingUp).toArray();
         if (behind.length == 0) {
             catchingUpSinceNanos = null;
             return false;
@@ -112,7 +118,10 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
                         filter,
                         size,
                         session,
-                        new FeedEventEncoder(arguments.fields(), version()));
+                        new FeedEventEncoder(
+                                arguments.fields(),
+                                version(),
+                                node.partitioning().partitionCount()));
         if (arguments.isComplete()) {
             merger.guardWith(new CompletenessGuard(reader, required, session));
         }
@@ -148,24 +157,20 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
      * kept interfering. Otherwise a page could contain an event but lack one that preceded it.
      */
     final long @Nullable [] consistentCut(EventReader reader) {
-        long[] ends = reader.watermarks(node.partitioning());
+        long[] earlier = session.lastWatermarks();
         for (int attempt = 0; attempt < CUT_ATTEMPTS; attempt++) {
-            boolean isStable = true;
-            for (int id = 0; id < ends.length; id++) {
-                long end = reader.watermark(id);
-                isStable &= end == ends[id];
-                ends[id] = end;
-            }
-            if (isStable) {
+            long[] ends = session.readWatermarks(reader, node.partitioning());
+            if (Arrays.equals(ends, earlier)) {
                 return ends;
             }
+            earlier = ends;
         }
         return null;
     }
 
     @Override
     public final long waitingBytes() {
-        return 2 * FeedReadCache.sizeOfToken(node.partitioning().partitionCount());
+        return 3 * FeedReadCache.sizeOfToken(node.partitioning().partitionCount());
     }
 
     @Override

@@ -166,14 +166,22 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
         PartitionReadFailures problems = current.member().readProblems();
-        List<Integer> readable = readableOf(assignment, problems, mayWait);
+        boolean areAvailable =
+                node.subscriptions().areAllAvailable(assignment.partitionIds().size());
+        List<Integer> readable = readableOf(assignment, areAvailable, problems, mayWait);
         if (awaitsCatchUp(
-                assignment.partitionIds().stream().mapToInt(id -> id).filter(this::canCatchUp),
+                assignment.partitionIds().stream()
+                        .mapToInt(id -> id)
+                        .filter(id -> areAvailable || canCatchUp(id)),
                 mayWait)) {
             return Outcome.RETRY_SOON;
         }
         // A partition without a leader must not delay the replies about the other partitions.
-        int[] led = readable.stream().mapToInt(id -> id).filter(node::knowsLeaderOf).toArray();
+        int[] led =
+                readable.stream()
+                        .mapToInt(id -> id)
+                        .filter(id -> areAvailable || node.knowsLeaderOf(id))
+                        .toArray();
         boolean isCurrent = barrier.hasPassed(led);
         long[] cut = consistentCut(reader);
         if (cut == null) {
@@ -384,11 +392,14 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     /** Returns the available partitions of the member. Fails a final attempt if there are none. */
     private List<Integer> readableOf(
-            MemberAssignment assignment, PartitionReadFailures problems, boolean mayWait) {
+            MemberAssignment assignment,
+            boolean areAvailable,
+            PartitionReadFailures problems,
+            boolean mayWait) {
         List<Integer> readable = new ArrayList<>();
         Failure lastProblem = null;
         for (int id : assignment.partitionIds()) {
-            Failure offline = node.subscriptions().problemOf(id);
+            Failure offline = areAvailable ? null : node.subscriptions().problemOf(id);
             Failure problem = offline == null ? problems.recent(id) : offline;
             if (problem == null) {
                 readable.add(id);

@@ -20,15 +20,45 @@ final class FeedEventEncoder {
     /** For a larger event, a second read costs little compared with sending the event. */
     private static final int MAX_EVENT_BYTES = 4 << 10;
 
+    private static final long MIN_HEAP_BYTES = 2 << 20;
+
+    /** A page takes few events from each of many partitions, which need more room to read ahead. */
+    private static final long HEAP_BYTES_PER_PARTITION = 8 << 10;
+
     private final EventReplyFormat fields;
     private final ByteBuf scratch = Unpooled.buffer(0);
     private final RespWriter scratchWriter;
-    private long leftBytes = Share.EVENTS_PER_FEED_PAGE.bytes();
+    private final long heapBytes;
+    private final int partitionCount;
+    private long leftBytes;
     private long escapeBytes;
 
     FeedEventEncoder(EventReplyFormat fields, RespVersion version) {
+        this(fields, version, /* partitionCount= */ 1);
+    }
+
+    FeedEventEncoder(EventReplyFormat fields, RespVersion version, int partitionCount) {
         this.fields = fields;
         this.scratchWriter = new RespWriter(scratch, version);
+        this.partitionCount = partitionCount;
+        this.heapBytes = heapBytesFor(partitionCount);
+        this.leftBytes = heapBytes;
+    }
+
+    /** Returns the most heap that the encoded events of a merge of partitions may take. */
+    static long heapBytesFor(int partitionCount) {
+        return Math.min(
+                Share.EVENTS_PER_FEED_PAGE.bytes(),
+                Math.max(MIN_HEAP_BYTES, HEAP_BYTES_PER_PARTITION * partitionCount));
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Returns the heap that each partition can fill while the page still has room. */
+    long readAheadBytes() {
+        return heapBytes * 3 / 4 / partitionCount;
     }
 
     /** Writes an event of any size. */
@@ -71,7 +101,7 @@ final class FeedEventEncoder {
 
     /** Releases all heap that was charged. */
     void reset() {
-        leftBytes = Share.EVENTS_PER_FEED_PAGE.bytes();
+        leftBytes = heapBytes;
     }
 
     /** Counts heap that buffered events take or, if negative, have released. */

@@ -188,7 +188,7 @@ final class FeedMerger {
         encoder.reset();
         heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
         return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()
-                ? new PrefetchedPage(heads)
+                ? new PrefetchedPage(heads, encoder.heapBytes(), reader.handOverPrefetched())
                 : null;
     }
 
@@ -196,12 +196,14 @@ final class FeedMerger {
             throws IOException {
         long[] next = start.next();
         long[] ends = watermarks.clone();
+        IntStream.Builder behind = IntStream.builder();
         for (int id = 0; id < next.length; id++) {
             if (next[id] < ends[id]) { // a partition that ends with a jump may need no read
                 ends[id] = reader.jumps(id).skipBackward(ends[id]);
+                behind.add(id);
             }
         }
-        int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
+        int[] active = behind.build().filter(id -> next[id] < ends[id]).toArray();
         reader.prefetch(
                 IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),
                 limit.dividedBy(1).events(),

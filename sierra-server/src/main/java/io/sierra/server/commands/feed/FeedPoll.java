@@ -10,7 +10,6 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.consumers.NamedFeedConsumers;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +102,9 @@ final class FeedPoll extends AbstractFeedPoll {
 
     /** Without one partition, the order would be wrong and the consumer would look caught up. */
     private @Nullable Failure findUnavailablePartition() {
+        if (node.subscriptions().areAllAvailable(partitionIds.length)) {
+            return null;
+        }
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
             problem = isLocal ? node.failureOf(id) : node.subscriptions().problemOf(id);
@@ -116,13 +118,20 @@ final class FeedPoll extends AbstractFeedPoll {
     private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         boolean isCurrent = barrier.hasPassed(partitionIds);
+        // Only the barrier reveals the erasures of events that were kept from other nodes.
+        if (!isCurrent
+                && prepared.remoteEvents() != null
+                && barrier.holdsBack(partitionIds, /* hasEvents= */ true, resume)) {
+            return Outcome.RETRY_SOON;
+        }
         // A consumer that failed on a first page with events would start again from a later end.
         boolean isStartOnly = arguments.asksForLatestToken();
         long[] ends = isStartOnly ? after.next() : consistentCut(reader);
         if (ends == null) {
             return Outcome.UNFINISHED;
         }
-        FeedMerger merger = newMerger(reader, filter, limit);
+        EventReader kept = isCurrent ? prepared.remoteEvents() : null;
+        FeedMerger merger = newMerger(kept == null ? reader : kept, filter, limit);
         boolean isUsable = hasTakenPage && view.isSameAs(currentView());
         FeedPage page = merger.merge(after, ends, isUsable ? prepared : PrefetchedPage.NONE);
         prepared = PrefetchedPage.NONE;
@@ -146,21 +155,19 @@ final class FeedPoll extends AbstractFeedPoll {
         boolean isCaughtUp = page.isCaughtUp() && isCurrent;
         FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
         encode(reader, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
-        next = !page.isCaughtUp() && shouldPrepare(reader) ? merger.remainder() : null;
+        next = !page.isCaughtUp() && shouldPrepare() ? merger.remainder() : null;
         session.onReply(page.token());
         sentEvents = page.events().size();
         return Outcome.DONE;
     }
 
     /**
-     * Returns true if this request has continued the connection's last page, all partitions are
-     * local, and memory is plentiful. A client that alternates between connections would never use
-     * a prepared page.
+     * Returns true if this request has continued the connection's last page, and memory is
+     * plentiful. A client that alternates between connections would never use a prepared page.
      */
-    private boolean shouldPrepare(EventReader reader) {
-        return IntStream.range(0, start.token().partitionCount())
-                        .allMatch(id -> session.isVerified(start.token(), id) && reader.isNear(id))
-                && memory.hasSpare(Share.EVENTS_PER_FEED_PAGE.bytes());
+    private boolean shouldPrepare() {
+        return session.isVerified(start.token())
+                && memory.hasSpare(FeedEventEncoder.heapBytesFor(partitionIds.length));
     }
 
     @Override

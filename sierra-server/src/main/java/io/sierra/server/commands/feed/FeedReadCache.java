@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import io.sierra.groups.state.FilterOptions;
 import io.sierra.groups.state.GroupFilter;
 import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.ClientCommandState;
@@ -10,7 +11,8 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.RespVersion;
-import io.sierra.storage.resources.HeapBudgetPlan.Share;
+import io.sierra.storage.read.EventReader;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -55,13 +57,14 @@ final class FeedReadCache implements ClientCommandState {
     private final Map<Integer, RequiredExpiryFinder> expiryFinders = new HashMap<>();
 
     private @Nullable FeedToken lastToken;
+    private long[] lastWatermarks = {};
 
     // Confined to the event loop.
     private long heldBytes;
     private @Nullable Prepared prepared;
 
-    /** True while the current poll may hold a prepared page. */
-    private boolean isTaken;
+    /** The heap of the prepared page that the current poll may hold. */
+    private long takenBytes;
 
     static FeedReadCache of(CommandDispatcher client) {
         return client.state(Kind.FEED, FeedReadCache.class, _ -> new FeedReadCache());
@@ -80,6 +83,25 @@ final class FeedReadCache implements ClientCommandState {
         return last != null
                 && last.next()[partitionId] == token.next()[partitionId]
                 && last.hashes()[partitionId] == token.hashes()[partitionId];
+    }
+
+    /** Returns true if the last reply had the same positions and hashes for all partitions. */
+    boolean isVerified(FeedToken token) {
+        FeedToken last = lastToken;
+        return last != null
+                && Arrays.equals(last.next(), token.next())
+                && Arrays.equals(last.hashes(), token.hashes());
+    }
+
+    /** Reads the watermarks of all partitions. The caller must not change the result. */
+    long[] readWatermarks(EventReader reader, Partitioning partitioning) {
+        lastWatermarks = reader.watermarks(partitioning);
+        return lastWatermarks;
+    }
+
+    /** Returns the last result of {@link #readWatermarks} in the current poll; else none. */
+    long[] lastWatermarks() {
+        return lastWatermarks;
     }
 
     void onReply(FeedToken token) {
@@ -127,14 +149,14 @@ final class FeedReadCache implements ClientCommandState {
                 prepared != null && prepared.view.isSameAs(view)
                         ? prepared.page
                         : PrefetchedPage.NONE;
-        isTaken = prepared != null;
+        takenBytes = prepared == null ? 0 : prepared.page.heapBytes();
         dropPrepared();
         return page;
     }
 
     /** Called on the event loop when the poll no longer holds the page that it took. */
     void releaseTaken() {
-        isTaken = false;
+        takenBytes = 0;
     }
 
     private void dropPrepared() {
@@ -147,6 +169,7 @@ final class FeedReadCache implements ClientCommandState {
     /** Updates {@link #heldBytes}. Called on the event loop after a poll has completed. */
     void measure() {
         releaseTaken();
+        lastWatermarks = new long[0];
         FeedToken last = lastToken;
         heldBytes =
                 (long) LOOKAHEAD_BYTES
@@ -156,7 +179,7 @@ final class FeedReadCache implements ClientCommandState {
 
     @Override
     public long heldBytes() {
-        return heldBytes + (prepared == null && !isTaken ? 0 : Share.EVENTS_PER_FEED_PAGE.bytes());
+        return heldBytes + (prepared == null ? takenBytes : prepared.page.heapBytes());
     }
 
     @Override

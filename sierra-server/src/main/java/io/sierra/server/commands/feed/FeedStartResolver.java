@@ -75,22 +75,38 @@ final class FeedStartResolver {
         if (arguments.token() == null) {
             return locate(reader) ? Outcome.DONE : Outcome.UNFINISHED;
         }
-        int[] ahead =
-                IntStream.range(0, token.partitionCount())
-                        .filter(id -> token.next()[id] > reader.watermark(id))
-                        .toArray();
+        long[] ends = session.readWatermarks(reader, node.partitioning());
+        int[] unchecked = uncheckedAt(ends);
+        if (unchecked.length == 0) {
+            return Outcome.DONE;
+        }
+        int[] ahead = IntStream.of(unchecked).filter(id -> token.next()[id] > ends[id]).toArray();
         if (ahead.length > 0) {
             return catchUp(ahead, reader, mayWait, resume);
         }
-        for (int id = resolved; id < token.partitionCount(); id++) {
-            requireNoDiscardedEvents(reader, id, reader.watermark(id));
+        for (int id : unchecked) {
+            requireNoDiscardedEvents(reader, id, ends[id]);
         }
         FeedEventHeader.prefetchHashes(
-                reader, token.next(), unresolved().filter(this::needsVerification));
-        for (; resolved < token.partitionCount(); resolved++) {
-            verifyHash(reader, resolved);
+                reader, token.next(), IntStream.of(unchecked).filter(this::needsVerification));
+        for (int id : unchecked) {
+            verifyHash(reader, id);
+            resolved = id + 1;
         }
         return Outcome.DONE;
+    }
+
+    /** Returns the unresolved partitions, except those that still end where the last reply did. */
+    private int[] uncheckedAt(long[] ends) {
+        IntStream.Builder ids = IntStream.builder();
+        long[] next = token.next();
+        boolean continues = session.isVerified(token);
+        for (int id = resolved; id < ends.length; id++) {
+            if (next[id] != ends[id] || !continues) {
+                ids.add(id);
+            }
+        }
+        return ids.build().toArray();
     }
 
     /** Asks the leaders, because the token may come from a node that is ahead of this one. */

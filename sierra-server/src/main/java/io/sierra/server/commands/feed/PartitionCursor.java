@@ -23,6 +23,9 @@ final class PartitionCursor implements FilteringEventVisitor {
     private static final int MIN_BATCH = 2;
     private static final int MAX_BATCH = 1_024;
 
+    /** Reading ahead by this many events makes up for the cost of starting a scan. */
+    private static final int READ_AHEAD_BATCH = 16;
+
     /** The heap that a {@link Step} takes without its encoded event. */
     private static final int STEP_BYTES = 128;
 
@@ -46,6 +49,7 @@ final class PartitionCursor implements FilteringEventVisitor {
     private long bufferedBytes;
     private int passedCount;
     private long passedBytes;
+    private long passedHeapBytes;
 
     /**
      * An event, and what lies between the previous event and this event.
@@ -230,10 +234,18 @@ final class PartitionCursor implements FilteringEventVisitor {
         readAheadLike(this);
     }
 
-    /** Fills the buffer with somewhat more than a cursor's page has taken from the partition. */
+    /**
+     * Makes the buffer hold somewhat more than a cursor's page has taken from the partition. If
+     * that is only a few events, fills the buffer for several pages.
+     */
     private void readAheadLike(PartitionCursor model) {
-        int wanted = model.passedCount + model.passedCount / 4 + MIN_BATCH;
-        long leftBytes = model.passedBytes + model.passedBytes / 4;
+        int needed = model.passedCount + model.passedCount / 4 + MIN_BATCH;
+        if (model.passedCount == 0 || buffer.size() >= needed) {
+            return;
+        }
+        long affordable = encoder.readAheadBytes() * model.passedCount / model.passedHeapBytes;
+        long wanted = Math.max(needed, Math.min(READ_AHEAD_BATCH, affordable));
+        long leftBytes = (model.passedBytes + model.passedBytes / 4) * wanted / needed;
         try {
             while (buffer.size() < wanted
                     && leftBytes > 0
@@ -347,6 +359,7 @@ final class PartitionCursor implements FilteringEventVisitor {
         bufferedBytes -= step.heapBytes();
         encoder.charge(-STEP_BYTES); // the page keeps the encoded event
         passedCount++;
+        passedHeapBytes += step.heapBytes();
         passedBytes += step.header().sizeBytes();
         last = step.header();
         position = last.sequence() + 1;

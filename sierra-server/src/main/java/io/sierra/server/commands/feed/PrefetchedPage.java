@@ -1,10 +1,13 @@
 package io.sierra.server.commands.feed;
 
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Events that are read ahead for a consumer's next {@code EFEED} request while the current reply is
@@ -15,12 +18,34 @@ import java.util.concurrent.ConcurrentHashMap;
  * so an early request shares the work, and waits for at most one local read.
  */
 final class PrefetchedPage {
-    static final PrefetchedPage NONE = new PrefetchedPage(List.of());
+    static final PrefetchedPage NONE = new PrefetchedPage(List.of(), 0, null);
 
     private final Map<Integer, PartitionCursor> cursors = new ConcurrentHashMap<>();
+    private final long cursorBytes;
+    private final @Nullable EventReader remoteEvents;
 
-    PrefetchedPage(Collection<PartitionCursor> unfinished) {
+    /**
+     * Creates the page.
+     *
+     * @param cursorBytes the most heap that the cursors may fill
+     * @param remoteEvents see {@link EventReader#handOverPrefetched}
+     */
+    PrefetchedPage(
+            Collection<PartitionCursor> unfinished,
+            long cursorBytes,
+            @Nullable EventReader remoteEvents) {
         unfinished.forEach(cursor -> cursors.put(cursor.partitionId(), cursor));
+        this.cursorBytes = cursorBytes;
+        this.remoteEvents = remoteEvents;
+    }
+
+    long heapBytes() {
+        return cursorBytes + (remoteEvents == null ? 0 : Share.PREFETCH_PER_FEED_PAGE.bytes());
+    }
+
+    /** Returns the reader with the unused events from other nodes, or null if there are none. */
+    @Nullable EventReader remoteEvents() {
+        return remoteEvents;
     }
 
     /** Call once, on the thread that has merged the previous page. */

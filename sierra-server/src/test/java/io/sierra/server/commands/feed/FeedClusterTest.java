@@ -8,6 +8,7 @@ import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,6 +53,27 @@ final class FeedClusterTest {
                                             .text()
                                             .startsWith("EXPIRED events of stream 'cart-1{a}'"),
                             true);
+                }
+            }
+        }
+    }
+
+    @Test
+    void replay_returnsNoEventThatWasErasedAfterItWasReadAhead(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
+            cluster.startAll();
+            try (FeedClient writer = new FeedClient(cluster.connect(0));
+                    FeedClient consumer = new FeedClient(cluster.connect(1))) {
+                List<String> streams = GroupConsumer.appendStreams(writer, "order-", 40);
+                Page page = consumer.poll("", "COUNT", 4, "BLOCK", 10_000);
+                for (int next = 4; next < streams.size(); next += 4) {
+                    writer.run("EERASE", streams.get(next + 1), "-", "+");
+
+                    page = consumer.poll(page.token(), "COUNT", 4, "BLOCK", 10_000);
+
+                    assertThat(page.streams()).isEqualTo(streams.subList(next, next + 4));
+                    assertThat(page.names().get(1)).isEqualTo(Tombstone.ERASED_NAME);
                 }
             }
         }
