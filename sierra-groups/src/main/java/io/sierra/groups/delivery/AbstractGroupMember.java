@@ -288,7 +288,7 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     @Override
     public boolean takeMoved() {
-        long moved = tracker.snapshot().moved();
+        long moved = tracker.moved();
         boolean hasMoved = moved - storedProgress >= InFlightTracker.CHECKPOINT_THRESHOLD;
         storedProgress = hasMoved ? moved : storedProgress;
         return hasMoved;

@@ -583,10 +583,36 @@ public final class InFlightTracker {
         return new UnacknowledgedEvents.Event(partition.id, sequenceOf(event), stream, lastVersion);
     }
 
+    // A snapshot copies the state of all partitions, so frequent callers ask for single values.
+
+    public synchronized long assignment() {
+        return assignment;
+    }
+
+    public synchronized long moved() {
+        return moved;
+    }
+
+    public synchronized StreamHoldRequest holds() {
+        return holds;
+    }
+
+    public synchronized boolean hasUnacknowledged() {
+        return !unacknowledged.isEmpty();
+    }
+
+    public synchronized boolean isExtended() {
+        return isExtendedAt(clock.nanoTime());
+    }
+
+    private boolean isExtendedAt(long nowNanos) {
+        boolean hasWork = !unacknowledged.isEmpty() || !holds.isEmpty();
+        return hasWork && nowNanos - extendedUntilNanos < 0;
+    }
+
     public synchronized Snapshot snapshot() {
         long now = clock.nanoTime();
-        boolean hasWork = !unacknowledged.isEmpty() || !holds.isEmpty();
-        boolean isExtended = hasWork && now - extendedUntilNanos < 0;
+        boolean isExtended = isExtendedAt(now);
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();
         Map<Integer, NormalDeliveryFilter> filters = new HashMap<>();

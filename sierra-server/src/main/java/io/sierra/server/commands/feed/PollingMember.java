@@ -175,7 +175,7 @@ final class PollingMember extends AbstractGroupMember
         lastPollNanos = clock.nanoTime();
         hold(holds);
         if (ack != null && ack.cursor() == cursor) {
-            boolean hasPage = tracker.snapshot().waiting() != null;
+            boolean hasPage = tracker.hasUnacknowledged();
             acknowledgeThrough(cursor - 1);
             Map<Integer, Long> positions = tracker.snapshot().positions();
             if (hasPage
@@ -186,7 +186,7 @@ final class PollingMember extends AbstractGroupMember
                 return false;
             }
         }
-        if (tracker.snapshot().waiting() != null) {
+        if (tracker.hasUnacknowledged()) {
             return false;
         }
         wakePoll(); // it fails, because it has lost its claim
@@ -243,7 +243,7 @@ final class PollingMember extends AbstractGroupMember
             RetryReader.Batch retries,
             UnacknowledgedEvents.@Nullable Event only) {
         requireAttached(caller);
-        if (tracker.snapshot().assignment() != read.state().assignment()) {
+        if (tracker.assignment() != read.state().assignment()) {
             return false;
         }
         for (FeedPage.Entry event : page.events()) {
@@ -355,7 +355,7 @@ final class PollingMember extends AbstractGroupMember
 
     @Override
     public StreamHoldRequest holds() {
-        return tracker.snapshot().holds();
+        return tracker.holds();
     }
 
     @Override
@@ -436,7 +436,7 @@ final class PollingMember extends AbstractGroupMember
 
     @Override
     public synchronized long lastPollNanos() {
-        return isPolling || tracker.snapshot().isExtended() ? clock.nanoTime() : lastPollNanos;
+        return isPolling || tracker.isExtended() ? clock.nanoTime() : lastPollNanos;
     }
 
     /** An extension counts as activity, which prevents a timeout but not the report of a stall. */
