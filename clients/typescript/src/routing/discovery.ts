@@ -142,11 +142,10 @@ export class Discovery {
   /** Opens a connection, and keeps it if it is the best way to a node of the cluster. */
   private async connect(endpoint: Endpoint, topology?: Topology): Promise<void> {
     if (this.isStopped || this.clusterId === "") return;
-    let node: number | undefined;
     const connection = new Connection(endpoint, { isRoute: true }, (fault) => {
-      if (node === undefined) return;
+      if (![...this.routes.values()].includes(connection)) return;
       this.endpoints.leave(endpoint, fault);
-      this.onFailure(node);
+      this.onFailure(connection.membership?.node);
     });
     this.connections.add(connection);
     await connection.opened.catch(() => {}); // the next refresh tries again
@@ -156,9 +155,8 @@ export class Discovery {
     const other = this.routes.get(membership.node);
     const hasListedRoute = other?.isReady && !other.endpoint.identity;
     if (hasListedRoute || !this.isWanted(membership.node, topology)) return connection.close();
-    node = membership.node;
     other?.drain();
-    this.routes.set(node, connection);
+    this.routes.set(membership.node, connection);
     this.endpoints.onVerified(endpoint);
   }
 
