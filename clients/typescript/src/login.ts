@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import type { RedisClientOptions } from "redis";
 import type { Command } from "./protocol.js";
 
@@ -5,8 +6,18 @@ import type { Command } from "./protocol.js";
 export function withoutHandshake({
   socket,
 }: RedisClientOptions): Pick<RedisClientOptions, "socket"> {
-  const silent = { RESP: 2, disableClientInfo: true };
+  // Version 5 sends HELLO for any explicit protocol. Later versions do so for their default, RESP3.
+  const silent = { RESP: isNodeRedis5() ? undefined : 2, disableClientInfo: true };
   return { socket, ...silent };
+}
+
+function isNodeRedis5(): boolean {
+  try {
+    const { version } = createRequire(__filename)("redis/package.json") as { version: string };
+    return version.startsWith("5.");
+  } catch {
+    return false; // a later version may not export this file
+  }
 }
 
 /** Only the handshake of node-redis subscribes to credentials that are renewed while in use. */
