@@ -74,25 +74,18 @@ class Call:
         has_warned = False
         while True:
             await self._admit()
-            leader = self._router.route(streams) if self._uses_routes and not self._next_node else None
-            node = leader or self._next_node or self._router.current
-            sent_at = monotonic()
             try:
-                if leader:
-                    return await self._send_to_leader(leader, commands, is_write)
+                leader = self._router.route(streams) if self._uses_routes and not self._next_node else None
+                if leader and (replies := await self._try_leader(leader, commands, streams, is_write)):
+                    return replies
+                node = self._next_node or self._router.current  # in the same slot, so that no request overtakes
                 return await self._send_to(node, commands, is_write, self._deadline)
             except (redis.RedisError, OSError) as cause:
                 error = translate(cause)
-            except BaseException:
-                self._router.on_cancellation(node, sent_at)
-                raise
             finally:
                 if not self._is_consumer:
                     self._pool.return_slot()
 
-            if leader and not isinstance(error, WrongVersionError):
-                await self._leave_route(leader, streams, error, is_write)
-                continue
             self._raise_if_final(error, is_write)
             self._next_node = self._router.node_after(node)
             if error.code == "CONNECTION" and not self._deadline.is_stopped():
@@ -137,8 +130,28 @@ class Call:
         if not self._is_consumer and not await self._pool.take_slot(remaining):
             raise self._timeout("all connections are busy; max_connections sets their number")
 
-    async def _send_to_leader(self, leader: Node, commands: Sequence[Command], is_write: bool) -> list[Reply]:
-        """Gives up once a refresh finds that the leader has failed, and leaves half of the time for other nodes."""
+    async def _try_leader(
+        self, leader: Node, commands: Sequence[Command], streams: Sequence[str], is_write: bool
+    ) -> list[Reply] | None:
+        """Returns None after an error. Only a conflict is final, because nodes can differ in their settings."""
+        self._pool.discovery.refresh_if_due()  # the caller may cancel each request before its end
+        try:
+            return await self._send_to(leader, commands, is_write, self._patience_with(leader))
+        except (redis.RedisError, OSError) as cause:
+            error = translate(cause)
+        if isinstance(error, WrongVersionError):
+            self._raise_if_final(error, is_write)
+
+        self._uses_routes = False
+        if error.code in _NODE_FAILURES:
+            log.warning("retrying after %s (from %s)", error, leader.endpoint.address)
+            await self._pool.abandon(leader)
+        elif is_retryable(error, is_write=is_write):
+            self._router.on_rejection(streams)
+        return None
+
+    def _patience_with(self, leader: Node) -> Deadline:
+        """Ends once a refresh finds that the leader has failed, and leaves half of the time for other nodes."""
         suspicious_at = monotonic() + SUSPICIOUS_SILENCE_SECONDS
 
         def has_failed() -> bool:
@@ -147,19 +160,25 @@ class Call:
                 self._pool.discovery.refresh_if_due()
             return not self._router.is_route(leader)
 
-        self._pool.discovery.refresh_if_due()  # the caller may cancel each request before its end
-        return await self._send_to(leader, commands, is_write, Deadline(self._deadline.remaining() / 2, has_failed))
-
-    async def _leave_route(self, leader: Node, streams: Sequence[str], error: SierraError, is_write: bool) -> None:
-        """Lets the current node decide, even about a permanent error, because nodes can differ in their settings."""
-        self._uses_routes = False
-        if error.code in _NODE_FAILURES:
-            log.warning("retrying after %s (from %s)", error, leader.endpoint.address)
-            await self._pool.abandon(leader)
-        elif is_retryable(error, is_write=is_write):
-            self._router.on_rejection(streams)
+        return Deadline(self._deadline.remaining() / 2, has_failed)
 
     async def _send_to(self, node: Node, commands: Sequence[Command], is_write: bool, limit: Deadline) -> list[Reply]:
+        sent_at = monotonic()
+        try:
+            replies = await self._exchange(node, commands, is_write, limit)
+        except redis.RedisError, OSError:
+            raise
+        except BaseException:
+            self._router.on_cancellation(node, sent_at)
+            raise
+        if node is self._next_node:
+            self._router.current = node
+            self._next_node = None
+        self._router.on_answer(node)
+        self._pool.discovery.refresh_if_due()
+        return replies
+
+    async def _exchange(self, node: Node, commands: Sequence[Command], is_write: bool, limit: Deadline) -> list[Reply]:
         connection = await self._pool.acquire(node, limit)
         timeout = node.endpoint.reply_timeout
         if self._is_consumer:
@@ -177,11 +196,6 @@ class Call:
             await connection.close()
             raise
         await self._pool.release(node, connection)
-        if self._next_node:
-            self._router.current = node
-            self._next_node = None
-        self._router.on_answer(node)
-        self._pool.discovery.refresh_if_due()
         return replies
 
     async def _write(self, connection: Connection, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:

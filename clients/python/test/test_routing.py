@@ -2,8 +2,11 @@
 
 import asyncio
 import os
+import shutil
+import subprocess
 import time
 from contextlib import closing
+from functools import partial
 
 import pytest
 import redis
@@ -126,7 +129,7 @@ STRANGERS = {
 
 @pytest.mark.parametrize("stranger", STRANGERS)
 def test_stranger_at_an_advertised_address_gets_only_the_challenge(connect, nodes, server, stranger, monkeypatch):
-    monkeypatch.setattr("sierradb._pool._HANDSHAKE_SECONDS", 0.3)
+    monkeypatch.setattr("sierradb._discovery._CHECK_SECONDS", 0.3)
     server.defaults["EIDENTIFY"] = STRANGERS[stranger]
     nodes[1].advertised = server.url.removeprefix("redis://")
     store = connect(nodes[0].url, password=PASSWORD)
@@ -152,6 +155,17 @@ def test_unknown_release_of_redis_py_stays_on_the_listed_addresses(connect, node
     assert not nodes[1].sessions
 
 
+def test_reconnection_by_redis_py_needs_a_proof(nodes, monkeypatch):
+    with Store.connect(nodes[0].url, password=PASSWORD) as store:
+        stop_refreshes(await_routes(store, nodes), monkeypatch)
+        pool_of(store).router.nodes[1].idle[-1]._redis.disconnect()
+        monkeypatch.setattr("sierradb._pool._TRUSTED_IDLE_SECONDS", 600)
+        nodes[1].defaults["EIDENTIFY"] = "OK"
+        nodes[1].commands.clear()
+        assert reaches(store, STREAMS[1], nodes[0])
+    assert names(nodes[1].commands) <= {"EIDENTIFY"}
+
+
 def test_custom_login_follows_the_proof(nodes):
     def log_in(connection):
         connection.on_connect()
@@ -162,6 +176,20 @@ def test_custom_login_follows_the_proof(nodes):
         await_routes(store, nodes)
     commands = nodes[1].sessions[0].commands
     assert commands[0][0] == "EIDENTIFY" and ["AUTH", PASSWORD] in commands
+
+
+def test_tls_addresses_need_a_matching_certificate(connect, nodes, tmp_path):
+    openssl = shutil.which("openssl") or pytest.skip("openssl is not installed")
+    key, certificate = tmp_path / "key.pem", tmp_path / "certificate.pem"
+    request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node"
+    extension = ["-addext", "subjectAltName=IP:127.0.0.1"]
+    subprocess.run([openssl, *request.split(), *extension, "-keyout", key, "-out", certificate], check=True)
+    for node in nodes:
+        node.use_tls(certificate, key)
+    nodes[1].tls_address = nodes[1].tls_address.replace("127.0.0.1", "localhost")
+    store = await_routes(connect(nodes[0].url, ssl_ca_certs=str(certificate), password=PASSWORD), nodes[2:])
+    keep_reading(store, lambda: len(nodes[1].sessions) >= 2)
+    assert not nodes[1].commands
 
 
 def test_restarted_node_is_used_again(routed, nodes):
@@ -246,10 +274,12 @@ def test_without_discovery_replies_route_among_the_listed_addresses(connect, nod
     assert ("INFO cluster" in nodes[0].received("INFO")) == (reason == "no permission")
 
 
-def test_single_slot_keeps_the_order_across_a_change_of_the_leader(nodes):
+def test_single_slot_keeps_the_order_when_leaders_change_or_fail(nodes):
     arrivals = []
 
-    def append(command):
+    def append(node, command):
+        if node.index == 2 and len(arrivals) > 10:
+            return DISCONNECT
         arrivals.append(command[2])
         return {"stream_version": 0, "partition_id": 1, "leader": len(arrivals) % 3}
 
@@ -260,7 +290,7 @@ def test_single_slot_keeps_the_order_across_a_change_of_the_leader(nodes):
             await asyncio.gather(*(store.append(STREAMS[1], NewEvent(f"E{number}")) for number in range(30)))
 
     for node in nodes:
-        node.defaults["EAPPEND"] = append
+        node.defaults["EAPPEND"] = partial(append, node)
     asyncio.run(asyncio.wait_for(main(), 60))
     assert arrivals == [f"E{number}" for number in range(30)]
     assert sum(bool(node.received("EAPPEND")) for node in nodes) > 1
