@@ -25,16 +25,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class DiscoveredNodeTest {
     private static final String CLUSTER_ID = "c";
     private static final long UP_SINCE_MILLIS = 1_000;
-    private static final String HELLO =
-            "%%4\r\n"
-                    + "+num_partitions\r\n"
-                    + ":2\r\n"
-                    + "+node\r\n"
-                    + ":%d\r\n"
-                    + "+cluster_id\r\n"
-                    + "+c\r\n"
-                    + "+reads\r\n"
-                    + "+current\r\n";
 
     private final FakeNode listed = new FakeNode();
     private final FakeNode advertised = new FakeNode();
@@ -52,6 +42,14 @@ final class DiscoveredNodeTest {
 
     private static String bulk(String text) {
         return "$" + text.length() + "\r\n" + text + "\r\n";
+    }
+
+    private static String hello(int index) {
+        return "%4\r\n"
+                + (bulk("num_partitions") + ":2\r\n")
+                + (bulk("node") + ":" + index + "\r\n")
+                + (bulk("cluster_id") + bulk(CLUSTER_ID))
+                + (bulk("reads") + bulk("current"));
     }
 
     private static UnaryOperator<String> proofOf(String clusterId, int node, long upSinceMillis) {
@@ -78,7 +76,7 @@ final class DiscoveredNodeTest {
             }
             return switch (words.get(0)) {
                 case "EIDENTIFY" -> identify.apply(words.get(1));
-                case "HELLO" -> HELLO.formatted(index);
+                case "HELLO" -> hello(index);
                 case "INFO" -> bulk(info);
                 default -> ":" + index + "\r\n";
             };
