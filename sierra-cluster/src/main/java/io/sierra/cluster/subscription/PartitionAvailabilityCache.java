@@ -23,7 +23,7 @@ public final class PartitionAvailabilityCache {
     static final int FEW_PARTITIONS = 16;
 
     /** Limits the effect of what changes no version, such as a replica that begins to lag. */
-    static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final int partitionCount;
     private final EventReader reader;

@@ -144,11 +144,14 @@ public final class SubscriptionManager implements AutoCloseable {
 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
-        boolean isNear =
-                reader.nearby() == reader
-                        || availability.areNear(partitionIds.length)
-                        || IntStream.of(partitionIds).allMatch(reader::isNear);
-        return isNear ? threads : remoteReadThreads;
+        return areNear(partitionIds) ? threads : remoteReadThreads;
+    }
+
+    /** Returns true if no other node is needed to read these partitions. */
+    public boolean areNear(int[] partitionIds) {
+        return reader.nearby() == reader
+                || availability.areNear(partitionIds.length)
+                || IntStream.of(partitionIds).allMatch(reader::isNear);
     }
 
     private static ThreadFactory daemons(String prefix) {

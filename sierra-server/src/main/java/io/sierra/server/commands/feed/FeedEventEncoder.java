@@ -46,7 +46,7 @@ final class FeedEventEncoder {
     }
 
     /** Returns the most heap that the encoded events of a merge of partitions may take. */
-    static long heapBytesFor(int partitionCount) {
+    private static long heapBytesFor(int partitionCount) {
         return Math.min(
                 Share.EVENTS_PER_FEED_PAGE.bytes(),
                 Math.max(MIN_HEAP_BYTES, HEAP_BYTES_PER_PARTITION * partitionCount));

@@ -118,9 +118,10 @@ final class FeedPoll extends AbstractFeedPoll {
     private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         boolean isCurrent = barrier.hasPassed(partitionIds);
-        // Only the barrier reveals the erasures of events that were kept from other nodes.
+        // Only the barrier reveals the latest events of other nodes, which may come first in the
+        // page, or erase events that were read ahead.
         if (!isCurrent
-                && prepared.remoteEvents() != null
+                && !node.subscriptions().areNear(partitionIds)
                 && barrier.holdsBack(partitionIds, /* hasEvents= */ true, resume)) {
             return Outcome.RETRY_SOON;
         }
@@ -131,7 +132,8 @@ final class FeedPoll extends AbstractFeedPoll {
             return Outcome.UNFINISHED;
         }
         EventReader kept = isCurrent ? prepared.remoteEvents() : null;
-        FeedMerger merger = newMerger(kept == null ? reader : kept, filter, limit);
+        EventReader source = kept == null ? reader : kept;
+        FeedMerger merger = newMerger(source, filter, limit);
         boolean isUsable = hasTakenPage && view.isSameAs(currentView());
         FeedPage page = merger.merge(after, ends, isUsable ? prepared : PrefetchedPage.NONE);
         prepared = PrefetchedPage.NONE;
@@ -154,20 +156,23 @@ final class FeedPoll extends AbstractFeedPoll {
         }
         boolean isCaughtUp = page.isCaughtUp() && isCurrent;
         FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
-        encode(reader, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
-        next = !page.isCaughtUp() && shouldPrepare() ? merger.remainder() : null;
+        encode(source, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
+        next = page.isCaughtUp() ? null : pageToPrepare(merger);
         session.onReply(page.token());
         sentEvents = page.events().size();
         return Outcome.DONE;
     }
 
     /**
-     * Returns true if this request has continued the connection's last page, and memory is
+     * Returns null unless this request has continued the connection's last page, and memory is
      * plentiful. A client that alternates between connections would never use a prepared page.
      */
-    private boolean shouldPrepare() {
-        return session.isVerified(start.token())
-                && memory.hasSpare(FeedEventEncoder.heapBytesFor(partitionIds.length));
+    private @Nullable PrefetchedPage pageToPrepare(FeedMerger merger) {
+        if (!session.isVerified(start.token())) {
+            return null;
+        }
+        PrefetchedPage remainder = merger.remainder();
+        return remainder != null && memory.hasSpare(remainder.heapBytes()) ? remainder : null;
     }
 
     @Override

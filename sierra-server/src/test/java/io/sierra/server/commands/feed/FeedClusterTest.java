@@ -59,6 +59,25 @@ final class FeedClusterTest {
     }
 
     @Test
+    void replay_keepsTheOrderOfEventsThatOtherNodesHaveJustAcknowledged(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
+            cluster.startAll();
+            try (FeedClient writer = new FeedClient(cluster.connect(0));
+                    FeedClient consumer = new FeedClient(cluster.connect(1))) {
+                String token = consumer.drain("").token();
+                List<String> streams = GroupConsumer.appendStreams(writer, "order-", 12);
+
+                for (String stream : streams) {
+                    Page page = consumer.poll(token, "COUNT", 1);
+                    assertThat(page.streams()).containsExactly(stream);
+                    token = page.token();
+                }
+            }
+        }
+    }
+
+    @Test
     void replay_returnsNoEventThatWasErasedAfterItWasReadAhead(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
