@@ -172,7 +172,7 @@ class Call:
             self._router.on_cancellation(node, sent_at)
             raise
         if node is self._next_node:
-            self._router.current = node
+            self._router.on_failover(node)
             self._next_node = None
         self._router.on_answer(node)
         self._pool.discovery.refresh_if_due()

@@ -135,8 +135,10 @@ class Discovery:
                 log.debug("not routing to %s: %s", node.endpoint.address, error)
                 node.is_verified = False
             return None
-        self._router.on_hello(node, membership)
+        retired_nodes = self._router.on_hello(node, membership)
         node.is_verified = bool(membership and membership.cluster_id)
+        for retired in retired_nodes:
+            await retired.close_idle()
         return membership, replies
 
     async def _exchange(self, node: Node, commands: list[Command]) -> list[Reply]:

@@ -165,7 +165,8 @@ class Pool(ABC):
             await connection.open()
             info, hello = await connection.exchange([INFO_SERVER, HELLO], deadline)
             check_server_version(info)
-            self.router.on_hello(node, Membership.of(hello))
+            for retired in self.router.on_hello(node, Membership.of(hello)):
+                await retired.close_idle()
         except BaseException:
             await connection.close()
             raise

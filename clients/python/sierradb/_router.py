@@ -63,19 +63,33 @@ class Router:
         usable = (each for each in later if each.is_listed or (each.is_verified and self.is_in_cluster(each)))
         return next(usable, nodes[0])
 
-    def on_hello(self, node: Node, membership: Membership | None) -> None:
-        """Records which server has answered at an address."""
+    def on_hello(self, node: Node, membership: Membership | None) -> list[Node]:
+        """Records which server has answered at an address. Returns the nodes that this has retired.
+
+        A listed address that moves to another store, as after a restore, overrules the discovered nodes.
+        """
         if membership and not membership.cluster_id:
             node.is_verified = False
             if self.home is None:
                 self.schedule.hasten()  # the node may be about to join
-            return
+            return []
         if node.membership not in (None, membership) and not node.is_balanced:
             node.is_balanced = True
             self.refresh_soon()
+        was_in_cluster = self.is_in_cluster(node)
         node.membership = membership
-        if node is self.current:
-            self._set_home(membership)
+        has_moved = node.is_listed and was_in_cluster and not self.is_in_cluster(node)
+        if has_moved and not self.current.is_listed:
+            self.current = node
+        if node is not self.current:
+            return []
+        self._set_home(membership)
+        return self._replace_discovered([]) if has_moved else []
+
+    def on_failover(self, node: Node) -> None:
+        """Stays with a node that has answered a repeated request."""
+        if not node.is_retired:
+            self.current = node
 
     def on_answer(self, node: Node) -> None:
         node.silent_since = None
@@ -123,18 +137,20 @@ class Router:
             endpoint = self.template.relocated(advertisement)
             if not self._is_listed(advertisement, endpoint):
                 discovered.append(known.get(advertisement.identity) or Node(endpoint))
-        self.nodes = self._listed + discovered
+        return self._replace_discovered(discovered)
 
-        retired = [node for node in known.values() if node not in discovered]
+    def refresh_soon(self) -> None:
+        if self.home:
+            self.schedule.hasten()
+
+    def _replace_discovered(self, discovered: list[Node]) -> list[Node]:
+        retired = [node for node in self.nodes if not node.is_listed and node not in discovered]
+        self.nodes = self._listed + discovered
         for node in retired:
             node.is_retired = True
         if self.current.is_retired:
             self.current = self._listed[0]
         return retired
-
-    def refresh_soon(self) -> None:
-        if self.home:
-            self.schedule.hasten()
 
     def _set_home(self, membership: Membership | None) -> None:
         previous, self.home = self.home, membership

@@ -12,7 +12,7 @@ import pytest
 import redis
 from bookings import until
 from fake_cluster import UP_SINCE, FakeCluster, proof, stream_in
-from fake_server import DISCONNECT, SILENCE, Error
+from fake_server import DISCONNECT, SILENCE, Error, row, scan
 from sierradb import AsyncStore, NewEvent, SierraError, Snapshots, Store, WrongVersionError
 
 EVENT = NewEvent("Added")
@@ -259,6 +259,18 @@ def test_discovered_nodes_serve_for_failover(routed, cluster, nodes):
     assert routed.append(STREAMS[0], EVENT) == 1
     cluster.leaders = [2, 2, 2]
     until(lambda: all(reaches(routed, stream, nodes[2]) for stream in STREAMS))
+
+
+@pytest.mark.parametrize("successor", [{"num_partitions": 3, "node": 0, "cluster_id": "cluster-b"}, {}])
+def test_store_leaves_the_discovered_nodes_when_the_listed_address_moves(routed, nodes, successor):
+    nodes[0].defaults["ESCAN"] = DISCONNECT
+    nodes[0].defaults["HELLO"] = DISCONNECT
+    until(lambda: routed.read(STREAMS[0]) and not pool_of(routed).router.current.is_listed)
+    nodes[0].defaults |= {"HELLO": {"proto": 3} | successor, "INFO": "sierradb_version:0.11.0", "ESCAN": scan(row(0))}
+    until(lambda: reaches(routed, STREAMS[1], nodes[0]))
+    for stream in STREAMS:
+        routed.append(stream, EVENT)
+    assert [len(node.received("EAPPEND")) for node in nodes] == [3, 0, 0]
 
 
 @pytest.mark.parametrize("reason", ["opt-out", "no permission"])

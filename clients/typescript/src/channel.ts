@@ -64,6 +64,7 @@ export class Channel implements Transport {
 
   /** Returns the connection, which may still be opening. */
   connection(): Connection {
+    if (this.current && this.endpoints.isOutdated(this.current.endpoint)) this.drainCurrent();
     if (!this.current?.takesRequests) this.current = this.connect(this.endpoints.current);
     return this.current;
   }
@@ -98,7 +99,8 @@ export class Channel implements Transport {
       this.router?.refreshSoon();
     });
     const onOpened = (): void => {
-      if (connection.isReady) this.router?.onConnected(connection);
+      if (!connection.isReady || this.endpoints.isOutdated(endpoint)) return;
+      this.router?.onConnected(connection);
     };
     connection.opened.then(onOpened, () => {}); // the waiting calls handle a failure
     return connection;

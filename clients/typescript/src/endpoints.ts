@@ -44,6 +44,8 @@ export class Endpoints {
   private readonly quarantineEnds = new WeakMap<Endpoint, number>();
   /** The advertised addresses that have worked, by node index. */
   private readonly discovered = new Map<number, Endpoint>();
+  /** The cluster of the discovered nodes. Empty for a single server. */
+  private clusterId = "";
 
   /** `template` has the login and the TLS settings for discovered nodes. */
   private constructor(
@@ -104,6 +106,18 @@ export class Endpoints {
     for (const [node, { identity }] of this.discovered) {
       if (identity && !isRetained(identity)) this.discovered.delete(node);
     }
+  }
+
+  /** Forgets the nodes of any other cluster. `listed` is an address that leads to this one. */
+  adopt(clusterId: string, listed = this.listed[0]): void {
+    this.clusterId = clusterId;
+    this.retainDiscovered((identity) => identity.clusterId === clusterId);
+    if (this.isOutdated(this.chosen)) this.chosen = listed;
+  }
+
+  /** Whether an address was discovered in a cluster that the store has left. */
+  isOutdated({ identity }: Endpoint): boolean {
+    return identity !== undefined && identity.clusterId !== this.clusterId;
   }
 
   /** Moves to the next node, unless an earlier failure has already left this one. */

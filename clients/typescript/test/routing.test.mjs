@@ -239,6 +239,31 @@ describe("discovery", LIMIT, () => {
     assert.deepEqual(streamsOf(first), ["a"]);
   });
 
+  for (const [name, successor] of Object.entries({
+    "another cluster": { node: 0, cluster_id: "cluster-2" },
+    "a single server": {},
+  })) {
+    test(`leaves the discovered nodes when the listed address moves to ${name}`, async (t) => {
+      const { cluster, store, current: listed, leader, third } = await setUpRouted(t);
+      await sleep(QUIET_MS);
+      const feed = store.follow();
+      listed.script.HELLO = listed.script.EFEED = () => DISCONNECT;
+      for (const socket of listed.sockets) socket.destroy();
+      await feed.next();
+      await store.append("a", EVENTS);
+
+      listed.script.HELLO = () => ({ num_partitions: 1, ...successor });
+      listed.script.INFO = listed.script.EFEED = undefined;
+      listed.roundTrips.length = 0;
+      await cluster.awaitRoute(store, listed);
+      await store.append("b", EVENTS);
+      assert.deepEqual(streamsOf(listed), ["b"]);
+      listed.script.EFEED = () => ({ events: [], token: "moved" });
+      assert.equal((await feed.next()).value.token, "moved");
+      await eventually(() => leader.sockets.size + third.sockets.size === 0);
+    });
+  }
+
   for (const cause of ["discovery: false", "a denied INFO"]) {
     test(`routes only among the listed addresses after ${cause}`, async (t) => {
       const cluster = await FakeCluster.start(t);

@@ -14,6 +14,8 @@ export class Discovery {
   private readonly routes = new Map<number, Connection>();
   /** Also contains the connections that are opening or draining. */
   private readonly connections = new Set<Connection>();
+  /** The listed addresses that led to this cluster when they last answered. */
+  private readonly entrances = new Set<Endpoint>();
   private readonly schedule = new Schedule(() => this.refresh());
   private current?: Connection;
   private clusterId = "";
@@ -24,7 +26,7 @@ export class Discovery {
   /** Takes note of the channel's new connection, which decides the cluster. */
   onConnected(current: Connection, { clusterId }: Membership): void {
     this.current = current;
-    this.adopt(clusterId);
+    this.onGreeted(current, clusterId);
     this.refreshSoon();
   }
 
@@ -72,6 +74,7 @@ export class Discovery {
   private async refresh(): Promise<void> {
     // Its reply follows those to all requests from before the routing, which are in no lane.
     const topology = await this.readTopology();
+    const { clusterId } = this;
     if (this.isStopped) return;
     if (topology) {
       this.leaders = topology.leaders;
@@ -79,7 +82,7 @@ export class Discovery {
     }
     this.retainRoutes((node) => this.isWanted(node, topology));
     await Promise.all(this.unusedListed().map((endpoint) => this.connect(endpoint, topology)));
-    if (!topology) return;
+    if (!topology || clusterId !== this.clusterId) return;
     await Promise.all(this.advertised(topology).map((each) => this.connect(each, topology)));
   }
 
@@ -91,7 +94,7 @@ export class Discovery {
         const [hello] = await source.send([["HELLO"]], BACKGROUND);
         const clusterId = parseMembership(hello)?.clusterId;
         if (!clusterId) continue; // a fenced node cannot speak for the cluster
-        if (source === this.current) this.adopt(clusterId);
+        this.onGreeted(source, clusterId);
         if (!this.endpoints.discovers) return undefined;
         if (clusterId !== this.clusterId || !source.isReady) continue;
         const [info] = await source.send([["INFO", "cluster"]], BACKGROUND);
@@ -104,13 +107,35 @@ export class Discovery {
     return undefined;
   }
 
-  /** Forgets the nodes of any other cluster. */
-  private adopt(clusterId: string): void {
-    if (clusterId === "" || clusterId === this.clusterId) return;
+  /** Takes note of the cluster id in a reply to HELLO, which is undefined for a single server. */
+  private onGreeted(source: Connection, clusterId: string | undefined): void {
+    if (this.isStopped || clusterId === "") return;
+    const { endpoint } = source;
+    if (clusterId !== this.clusterId && this.isAuthority(source)) this.adopt(source, clusterId);
+    if (clusterId === this.clusterId && !endpoint.identity) this.entrances.add(endpoint);
+    else this.entrances.delete(endpoint);
+  }
+
+  /** A listed address that moves to another store, as after a restore, overrules the discovered nodes. */
+  private isAuthority(source: Connection): boolean {
+    if (source === this.current) return true;
+    const inUse = this.current?.isReady ? this.current.endpoint : this.endpoints.current;
+    const { endpoint } = source;
+    return this.entrances.has(endpoint) && (inUse === endpoint || inUse.identity !== undefined);
+  }
+
+  /** Forgets the nodes of the former cluster. */
+  private adopt(source: Connection, clusterId = ""): void {
+    if (source !== this.current) {
+      this.current?.drain();
+      this.current = undefined;
+    }
     this.clusterId = clusterId;
     this.leaders.clear();
+    this.entrances.clear();
     this.retainRoutes(() => false);
-    this.endpoints.retainDiscovered((identity) => identity.clusterId === clusterId);
+    this.endpoints.adopt(clusterId, source.endpoint);
+    this.refreshSoon();
   }
 
   private retainRoutes(isRetained: (node: number) => boolean): void {
@@ -150,6 +175,7 @@ export class Discovery {
     this.connections.add(connection);
     await connection.opened.catch(() => {}); // the next refresh tries again
     const { membership } = connection;
+    if (connection.isReady) this.onGreeted(connection, membership?.clusterId);
     if (!connection.isReady || membership?.clusterId !== this.clusterId) return connection.close();
 
     const other = this.routes.get(membership.node);

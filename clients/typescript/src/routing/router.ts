@@ -23,7 +23,7 @@ export class Router {
     const { membership } = connection;
     if (!membership) {
       this.drain();
-      this.endpoints.retainDiscovered(() => false);
+      this.endpoints.adopt("", connection.endpoint);
       return;
     }
     const discovery = this.cluster?.discovery ?? new Discovery(this.endpoints);
