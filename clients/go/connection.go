@@ -41,6 +41,8 @@ type socket struct {
 	multi  multiGuard
 	origin weak.Pointer[redis.Client] // the client of New, whose hooks see the requests
 
+	limiter *socketLimiter // nil if the application has no limiter
+
 	lifetime context.Context // ends with close
 	end      context.CancelFunc
 
@@ -55,6 +57,10 @@ func newSocket(n *node, block time.Duration, gate *handshakeGate) *socket {
 	settings := &n.settings
 	options := socketOptions(settings)
 	options.ReadTimeout += block
+	if settings.Limiter != nil {
+		s.limiter = &socketLimiter{limiter: settings.Limiter}
+		options.Limiter = s.limiter
+	}
 
 	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
 		s.ready.Store(false)
@@ -106,7 +112,6 @@ func socketOptions(settings *redis.Options) *redis.Options {
 		TLSConfig: settings.TLSConfig,
 		Protocol:  settings.Protocol,
 		DB:        settings.DB,
-		Limiter:   settings.Limiter,
 
 		Username:                     settings.Username,
 		Password:                     settings.Password,
@@ -151,6 +156,9 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 		}
 		s.inGate.Store(true)
 		defer s.leaveGate(nil)
+	}
+	if s.limiter != nil {
+		s.limiter.begin(ctx)
 	}
 	stop := context.AfterFunc(ctx, s.close)
 	replies, err := pipeline(ctx, hookedPipeline(s.origin.Value(), s.client), commands)

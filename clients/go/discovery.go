@@ -117,7 +117,7 @@ func (s *Store) ask(n *node, commands ...command) ([]any, error) {
 	if s.isClosed() {
 		return nil, ErrClosed
 	}
-	ctx, cancel := context.WithTimeout(s.lifetime, probeTimeout)
+	ctx, cancel := context.WithTimeout(forDiscovery(s.lifetime), probeTimeout)
 	defer cancel()
 	conn := s.cluster.take(n)
 	defer s.put(n, conn)

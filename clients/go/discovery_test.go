@@ -193,6 +193,33 @@ func TestStoresOfAClientDiscoverUnlessTheyOptOut(t *testing.T) {
 	equal(t, leader.count("EAPPEND"), atLeader)
 }
 
+type countingLimiter struct{ allowed, failed atomic.Int32 }
+
+func (l *countingLimiter) Allow() error {
+	l.allowed.Add(1)
+	return nil
+}
+
+func (l *countingLimiter) ReportResult(result error) {
+	if result != nil {
+		l.failed.Add(1)
+	}
+}
+
+func TestLimiterSeesOnlyTheRequestsOfTheApplication(t *testing.T) {
+	c, follower, leader := startFakeCluster(t, nil)
+	leader.replace(always("+OK\r\n"))
+	var limiter countingLimiter
+	store := must(ConnectWith(&redis.Options{Addr: follower.address, Limiter: &limiter}))
+	defer store.Close()
+	appendUntil(t, store, func() bool { return leader.count("EIDENTIFY") > 2 })
+	leader.replace(c.node(1))
+	awaitRouting(t, store, leader)
+
+	equal(t, limiter.failed.Load(), 0)
+	equal(t, int(limiter.allowed.Load()), follower.count("EAPPEND")+leader.count("EAPPEND"))
+}
+
 func TestDiscoveryWithTLS(t *testing.T) {
 	certificates := httptest.NewTLSServer(nil)
 	defer certificates.Close()

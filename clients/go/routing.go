@@ -66,8 +66,9 @@ func (s *Store) sendRouted(ctx context.Context, r route, commands []command) ([]
 }
 
 // sendToLeader gives up long before the socket timeout if the node is frozen or cut off, but waits for a busy node.
+// It leaves half of the caller's time for another node.
 func (s *Store) sendToLeader(ctx context.Context, leader *node, commands []command) ([]any, error) {
-	ctx, giveUp := context.WithCancel(ctx)
+	ctx, giveUp := withHalfOfTheTime(ctx)
 	defer giveUp()
 	watch := time.AfterFunc(slowRequest, func() {
 		defer giveUp()

@@ -167,13 +167,24 @@ func TestConflictAtTheLeaderIsFinal(t *testing.T) {
 func TestFrozenLeaderIsLeftBeforeTheSocketTimeout(t *testing.T) {
 	withScriptedCluster(t, func(t *testing.T, c *scriptedCluster) {
 		c.isFrozen[1] = true
+		start := time.Now()
 		var calls sync.WaitGroup
 		for range 3 { // two of them wait for the pool
-			calls.Go(func() { c.append(t, 4*time.Second) })
+			calls.Go(func() { c.append(t, time.Minute) })
 		}
 		calls.Wait()
+		equal(t, time.Since(start) < 4*time.Second, true)
 		c.append(t, time.Millisecond)
 		equal(t, c.requests, []string{"1 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND", "0 EAPPEND"})
+	})
+}
+
+func TestFrozenLeaderLeavesTimeForTheCurrentNode(t *testing.T) {
+	withScriptedCluster(t, func(t *testing.T, c *scriptedCluster) {
+		c.isFrozen[1] = true
+		c.append(t, 200*time.Millisecond)
+		c.append(t, time.Millisecond)
+		equal(t, c.requests, []string{"1 EAPPEND", "0 EAPPEND", "0 EAPPEND"})
 	})
 }
 
@@ -181,7 +192,9 @@ func TestCutOffLeaderAttractsNoRetry(t *testing.T) {
 	withScriptedCluster(t, func(t *testing.T, c *scriptedCluster) {
 		c.scripts[1], c.isDown[1] = frozen, true
 		c.scripts[0] = failing(parseError("TRYAGAIN no leader"))
-		c.append(t, 2*time.Second)
+		start := time.Now()
+		c.append(t, time.Minute)
+		equal(t, time.Since(start) < 2*time.Second, true)
 		equal(t, c.requests, []string{"1 EAPPEND", "0 EAPPEND", "2 EAPPEND"})
 	})
 }
