@@ -101,9 +101,10 @@ final class AppendQueue {
         while (next != null) {
             try {
                 next.destination().send(next.call(), timeoutNanos);
-            } finally {
-                next = claimNext();
+            } catch (RuntimeException | Error e) { // for example, no memory for a thread
+                next.call().result.completeExceptionally(e);
             }
+            next = claimNext();
         }
     }
 

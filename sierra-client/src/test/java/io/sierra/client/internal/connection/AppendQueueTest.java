@@ -13,9 +13,14 @@ final class AppendQueueTest {
     private static final class Node implements AppendQueue.Destination {
         final List<RemoteCall<?>> received = new ArrayList<>();
         boolean isAbandoned;
+        boolean failsNextSend;
 
         @Override
         public void send(RemoteCall<?> call, long timeoutNanos) {
+            if (failsNextSend) {
+                failsNextSend = false;
+                throw new IllegalStateException("cannot send");
+            }
             received.add(call);
         }
 
@@ -88,6 +93,21 @@ final class AppendQueueTest {
 
         assertThat(former.received).containsExactly(first, second);
         assertThat(queuedBytes).hasValue(0);
+    }
+
+    @Test
+    void appendThatCannotBeSent_failsAlone() {
+        RemoteCall<RespValue> first = append();
+        queue.pause(first);
+        RemoteCall<RespValue> second = append();
+        leader = next;
+        next.failsNextSend = true;
+
+        queue.resend(first);
+        RemoteCall<RespValue> third = append();
+
+        assertThat(first.result).isCompletedExceptionally();
+        assertThat(next.received).containsExactly(second, third);
     }
 
     @Test
