@@ -23,9 +23,8 @@ final class PasswordMismatchCheck {
         SortedSet<Integer> with = new TreeSet<>();
         SortedSet<Integer> without = new TreeSet<>();
         nodes.forEach((index, node) -> {
-            RemoteServer anonymous = node.anonymousAt(node.address());
             try {
-                var _ = ServerQuery.ask(anonymous, timeout, "PING");
+                var _ = ServerQuery.ask(node.withoutCredentials(), timeout, "PING");
                 without.add(index);
             } catch (RespValue.RefusedException e) {
                 String error = String.valueOf(e.getMessage());

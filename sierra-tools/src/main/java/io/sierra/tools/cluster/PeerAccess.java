@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * Decides how a tool connects to the nodes that the seed node names. An advertised address can lead
- * to any server, so a node gets the credentials only after it has proved its identity.
+ * to any server, so a node must prove its identity before it gets the credentials or is believed.
  *
  * @param clusterId the id that the seed has reported; empty if it is fenced or has not joined
  */
@@ -29,7 +29,7 @@ record PeerAccess(RemoteServer seed, String clusterId) {
     Optional<RemoteServer> serverOf(Member member) {
         return addressOf(member)
                 .map(address ->
-                        hasCredentials() && canVerify(member)
+                        canVerify(member)
                                 ? seed.discoveredAt(
                                         address,
                                         new ExpectedNode(

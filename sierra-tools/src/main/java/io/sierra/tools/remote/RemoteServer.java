@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tls null for plain text
  * @param expected the node that must prove its identity on each connection before the login; null
- *     if the user gave the address, or if there are no credentials
+ *     if the user gave the address, or if the node cannot prove its identity
  */
 public record RemoteServer(
         HostAndPort address,
@@ -44,6 +44,11 @@ public record RemoteServer(
     /** Returns a server with the same TLS settings, which gets no credentials. */
     public RemoteServer anonymousAt(HostAndPort other) {
         return new RemoteServer(other, Credentials.NONE, tls);
+    }
+
+    /** Returns this server without the login. A discovered node must still prove its identity. */
+    public RemoteServer withoutCredentials() {
+        return new RemoteServer(address, Credentials.NONE, tls, expected);
     }
 
     /** Connects to the first of the name's addresses that accepts a connection. */
