@@ -17,6 +17,7 @@ from turns import compare
 STREAMS = 20_000
 EVENTS_PER_STREAM = 20
 PAYLOAD = json.dumps({"sku": "A-17", "quantity": 2, "note": "x" * 90})
+PYTHON = ("env", f"PYTHONPATH={ROOT}/clients/python", "python3", "-B", ROOT / "clients/python/bench/decide.py")
 
 
 @dataclass(eq=False)
@@ -78,9 +79,8 @@ def measure(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None
     postgres = PostgreSql(work / "postgres", options.port + 20, cleanup)
     fill_postgres(postgres)
 
-    python = ["env", f"PYTHONPATH={ROOT}/clients/python", "python3", "-B", ROOT / "clients/python/bench/decide.py"]
     psycopg = Program(postgres.name, ("python3", "-B", ROOT / "bench/decide_in_postgres.py", postgres.address))
-    compare("Decisions/s in Python", [*client_and_plain(python), psycopg], [alone, together], options)
+    compare("Decisions/s in Python", [*client_and_plain(PYTHON), psycopg], [alone, together], options)
     compare("Decisions/s in TypeScript", client_and_plain(build_typescript(work / "typescript")), [alone], options)
     compare("Decisions/s in Go", client_and_plain(build_go(work / "decide")), [alone], options)
 

@@ -1,25 +1,19 @@
 """Measures what more nodes and partitions cost. All nodes share this machine, which must run Linux."""
 
 import argparse
-import itertools
-import re
 import statistics
 import time
-from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
 import scale_out_capacity
+import scale_out_cost
 from current_reads import current_reads
-from feed import Connection
-from local_cluster import LocalCluster, checked, wait_until
+from local_cluster import LocalCluster, wait_until
 from stores import PAYLOAD, ROOT, extract, run
 
 PARTITIONS = 1024
-
-# Appends in a batch, and batches that each node receives per second.
-LOADS = ((1, 50), (64, 5))
 
 
 def report(name: str, figures: list[float]) -> None:
@@ -60,51 +54,12 @@ def idle(options: argparse.Namespace) -> None:
             partitions: settled(options.launcher, options.port + 200 * number, 3, partitions, cleanup)
             for number, partitions in enumerate((32, PARTITIONS))
         }
-        time.sleep(70)  # threads that exit after a minute would take their CPU time with them
+        time.sleep(70)  # lets the partitions become dormant
         before = {partitions: cluster.cpu_seconds() for partitions, cluster in clusters.items()}
         time.sleep(60)
         for partitions, cluster in clusters.items():
             share = (cluster.cpu_seconds() - before[partitions]) / 60 / 3
             report(f"idle node, percent of a core, {partitions} partitions", [100 * share])
-
-
-def streams_by_leader(cluster: LocalCluster) -> dict[int, list[str]]:
-    info = cluster.info(0)
-    streams: dict[int, list[str]] = defaultdict(list)
-    for first in range(0, 4000, 100):
-        names = [f"order-{number}" for number in range(first, first + 100)]
-        partitions = re.findall(r"partition_id\r\n:(\d+)", cluster.call(0, *map(append, names)))
-        for name, partition in zip(names, partitions, strict=True):
-            streams[int(extract(r"leader=(\d+)", info[f"cluster_partition_{partition}"]))].append(name)
-    return streams
-
-
-def micros_per_append(cluster: LocalCluster, clients: dict[Connection, Iterator[str]], size: int, rate: int) -> float:
-    batches = 5 * rate
-    before, started = cluster.cpu_seconds(), time.monotonic()
-    for number in range(batches):
-        for client, streams in clients.items():
-            client.send(*map(append, itertools.islice(streams, size)))
-        for client in clients:
-            checked(client)
-        time.sleep(max(0, started + (number + 1) / rate - time.monotonic()))
-    return 1e6 * (cluster.cpu_seconds() - before) / (batches * size * len(clients))
-
-
-def appends(options: argparse.Namespace) -> None:
-    """Sends each node the same load, for the partitions that the node leads. The first three rounds warm up."""
-    with ExitStack() as cleanup:
-        clients: dict[LocalCluster, dict[Connection, Iterator[str]]] = {}
-        for number, nodes in enumerate((3, options.nodes)):
-            cluster = settled(options.launcher, options.port + 200 * number, nodes, PARTITIONS, cleanup)
-            led = streams_by_leader(cluster)
-            clients[cluster] = {Connection(cluster.port + node): itertools.cycle(led[node]) for node in led}
-        figures: dict[str, list[float]] = defaultdict(list)
-        for _, (size, rate), cluster in itertools.product(range(3 + options.rounds), LOADS, clients):
-            name = f"CPU microseconds per append, batches of {size}, {len(cluster.nodes)} nodes"
-            figures[name].append(micros_per_append(cluster, clients[cluster], size, rate))
-        for name, each in figures.items():
-            report(name, each[3:])
 
 
 def throughput(cluster: LocalCluster) -> float:
@@ -137,9 +92,9 @@ def three_nodes(options: argparse.Namespace) -> None:
 SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
     "formation": formation,
     "idle": idle,
-    "appends": appends,
     "three-nodes": three_nodes,
     "current-reads": current_reads,
+    **scale_out_cost.SECTIONS,
     **scale_out_capacity.SECTIONS,
 }
 
@@ -153,9 +108,9 @@ def main() -> None:
     add = parser.add_argument
     add("--sections", nargs="+", choices=SECTIONS, default=list(SECTIONS), help="the sections to run")
     add("--launcher", type=absolute, default=ROOT / "bin/sierradb", help="the build to measure")
-    add("--baseline", type=absolute, help="a release to compare with in three-nodes")
-    add("--port", type=int, default=23_100, help="the first of 400 ports")
-    add("--nodes", type=int, default=9, help="size of the large cluster, at most 20")
+    add("--baseline", type=absolute, help="a release to compare with in three-nodes and small-stores")
+    add("--port", type=int, default=23_100, help="the first of 800 ports")
+    add("--nodes", type=int, default=9, help="size of the cluster in formation, at most 20")
     add("--starts", type=int, default=10, help="clusters to form")
     add("--rounds", type=int, default=3, help="alternating rounds of each comparison")
     options = parser.parse_args()
