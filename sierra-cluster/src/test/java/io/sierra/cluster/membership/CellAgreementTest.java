@@ -106,8 +106,8 @@ final class CellAgreementTest {
     /** Adds one node per zone letter; a space is a node without a zone. */
     private void add(String zones) throws IOException {
         int nodeCount = nodes.size() + zones.length();
-        for (String zone : zones.split("")) {
-            nodes.add(new TestNode(nodes.size(), zone.strip(), nodeCount));
+        for (int i = 0; i < zones.length(); i++) {
+            nodes.add(new TestNode(nodes.size(), zones.substring(i, i + 1).strip(), nodeCount));
         }
     }
 

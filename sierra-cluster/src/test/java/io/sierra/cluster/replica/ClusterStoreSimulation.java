@@ -535,7 +535,7 @@ final class ClusterStoreSimulation {
             if (zones == 0) {
                 throw e;
             }
-            world.note("-- %s", e.getMessage());
+            world.note("-- %s", e.toString());
         }
         return null;
     }

@@ -102,7 +102,7 @@ final class ScaleOutTest {
     @Test
     void newEnds_reachOtherNodesOnlyWithHeartbeats() {
         becomeDormant();
-        int heartbeatsPerSecond = 4;
+        long heartbeatsPerSecond = 4;
         int peers = NODES - 1;
 
         assertThat(cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 1).metadataMessages)
