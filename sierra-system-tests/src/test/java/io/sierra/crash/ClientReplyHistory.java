@@ -61,8 +61,12 @@ final class ClientReplyHistory {
 
     /** Records an append that was first sent at {@code begin} and has just been acknowledged. */
     void acknowledged(AppendAttempt attempt, List<Position> positions, long begin, int node) {
+        acknowledged(attempt, positions, begin, "stored by node " + node);
+    }
+
+    /** Records an acknowledged append of a client that does not know which node has replied. */
+    void acknowledged(AppendAttempt attempt, List<Position> positions, long begin, String by) {
         long now = System.nanoTime();
-        String by = "stored by node " + node;
         for (int i = 0; i < positions.size(); i++) {
             SentEvent event = attempt.events().get(i);
             Position position = positions.get(i);

@@ -374,6 +374,12 @@ final class ClusterUnderTest implements AutoCloseable {
         run.count("checks", 1);
     }
 
+    /** Like {@link #check}, but looks up only a sample of ids, which is slow on many nodes. */
+    void checkWithSampleOfIds() throws IOException, InterruptedException {
+        checkers.forEach(StoreChecker::markAllAsOld);
+        check(/* thoroughly= */ false);
+    }
+
     /** Shuts down all nodes cleanly and verifies their files. */
     void stopAndVerify() throws IOException, InterruptedException {
         for (ClusterNode node : nodes) {

@@ -87,9 +87,9 @@ final class ClusterWriter {
         return new UUID(partition, Long.MIN_VALUE | ((long) partition << 46));
     }
 
-    /** Stream to which all writers of a partition append. */
+    /** Stream to which all writers of a partition append. Its id is a prefix of no other. */
     static String sharedStream(int partition) {
-        return "shared-" + partition;
+        return "shared-" + partition + "-events";
     }
 
     /**

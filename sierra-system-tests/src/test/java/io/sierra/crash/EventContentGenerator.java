@@ -16,10 +16,13 @@ final class EventContentGenerator {
     /** Length of the fully random start, which identifies a payload on disk. */
     private static final int UNIQUE_BYTES = 16;
 
-    /** Mask for the low bits of an id, which determine the payload's length. */
+    /** Mask for the low bits of an id, which determine the lengths of the content. */
     private static final int CLASS_MASK = 0xF;
 
-    private static final int FIRST_LARGE_CLASS = 14;
+    /** The classes below this class have small payloads and metadata. */
+    private static final int LARGE_CLASS = 14;
+
+    private static final int CLASS_WITHOUT_METADATA = 15;
 
     private EventContentGenerator() {}
 
@@ -29,10 +32,22 @@ final class EventContentGenerator {
      * @param large whether the derived payload is 4 to 16 KiB long
      */
     static UUID newId(SplittableRandom random, boolean large) {
-        long size = large ? FIRST_LARGE_CLASS : random.nextInt(FIRST_LARGE_CLASS);
+        return newIdOfClass(random, large ? LARGE_CLASS : random.nextInt(LARGE_CLASS));
+    }
+
+    /** Creates a random event id for the Java client, which writes only JSON as metadata. */
+    static UUID newIdWithoutMetadata(SplittableRandom random) {
+        return newIdOfClass(random, CLASS_WITHOUT_METADATA);
+    }
+
+    private static UUID newIdOfClass(SplittableRandom random, int contentClass) {
         long high = (random.nextLong() & ~0xF000L) | 0x4000L;
         long low = (random.nextLong() >>> 2) | Long.MIN_VALUE;
-        return new UUID(high, (low & ~CLASS_MASK) | size);
+        return new UUID(high, (low & ~CLASS_MASK) | contentClass);
+    }
+
+    private static long classOf(UUID id) {
+        return id.getLeastSignificantBits() & CLASS_MASK;
     }
 
     static String nameOf(UUID id) {
@@ -40,13 +55,16 @@ final class EventContentGenerator {
     }
 
     static byte[] metadataOf(UUID id) {
+        if (classOf(id) == CLASS_WITHOUT_METADATA) {
+            return new byte[0];
+        }
         return Long.toHexString(id.getMostSignificantBits()).getBytes(StandardCharsets.US_ASCII);
     }
 
     static byte[] payloadOf(UUID id) {
         SplittableRandom random =
                 new SplittableRandom(id.getMostSignificantBits() ^ id.getLeastSignificantBits());
-        boolean large = (id.getLeastSignificantBits() & CLASS_MASK) >= FIRST_LARGE_CLASS;
+        boolean large = classOf(id) == LARGE_CLASS;
         byte[] payload =
                 new byte
                         [large

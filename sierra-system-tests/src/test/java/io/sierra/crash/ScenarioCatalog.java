@@ -115,6 +115,11 @@ final class ScenarioCatalog {
                             "six nodes lose each zone in turn, remove a dead node and shrink",
                             ZoneScenario::run),
                     Scenario.of(
+                            "cluster-cells",
+                            "nine nodes under routed clients are killed, lose a zone and move into"
+                                    + " cells",
+                            CellMoveScenario::run),
+                    Scenario.of(
                             "trim",
                             "streams are trimmed under load, among kills, backups and restores",
                             StreamTrimScenario::standalone),

@@ -92,6 +92,11 @@ final class StoreChecker {
         requireNoProblems(problems);
     }
 
+    /** Treats all appends so far as older events, of which a check may look up only a sample. */
+    void markAllAsOld() {
+        checkedAttempts = ledger.attempts().size();
+    }
+
     /** Returns the events of each partition as of the last check. */
     List<List<StoredEvent>> partitions() {
         return partitions;
