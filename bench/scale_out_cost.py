@@ -52,7 +52,7 @@ def running(options: argparse.Namespace, sizes: Sequence[tuple[Path, Size]]) -> 
         ports = iter(range(options.port, 65_536, PORTS_PER_CLUSTER))
 
         def start(launcher: Path, size: Size) -> LocalCluster:
-            settings = {"partition_count": size.partitions, "java_opts": "-XX:TieredStopAtLevel=1"}
+            settings = {"partition_count": size.partitions, "heap": "768m", "java_opts": "-XX:TieredStopAtLevel=1"}
             cluster = cleanup.enter_context(LocalCluster(launcher, next(ports), **settings))
             cluster.start(range(size.nodes), size.nodes)
             return cluster
@@ -99,7 +99,7 @@ def requests(
 
 single_appends = partial(requests, "EAPPEND", ("Changed", "PAYLOAD", PAYLOAD), 4000, 1)
 pipelined_appends = partial(requests, "EAPPEND", ("Changed", "PAYLOAD", PAYLOAD), 25_600, 16)
-loads = partial(requests, "ESCAN", ("-", "+"), 12_000, 1)
+loads = partial(requests, "ESCAN", ("-", "+"), 6000, 1)
 ROUTED = {"pipelined append": pipelined_appends, "single append": single_appends, "load": loads}
 
 
