@@ -19,9 +19,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes all partitions current at once (rule B8). A round asks every node that is heard for its
- * {@link NodeReport}, and while the terms stay the same, only the partitions with new events need
- * any work. This is a shortcut that never fails a barrier: if a round is late or leaves a partition
+ * Makes all partitions current in one round (rule B8), which asks every reachable node for its
+ * {@link NodeReport}. While the terms stay the same, only the partitions with new events need any
+ * work. This is a shortcut that never fails a barrier: if a round is late or leaves a partition
  * unconfirmed, the barrier also starts for its individual partitions. Thread-safe; callbacks run
  * outside the lock.
  *
@@ -46,7 +46,7 @@ final class StoreReadBarriers {
     // ---- Guarded by this
 
     /** The barriers that have neither passed nor started for their individual partitions. */
-    private final Set<Barrier> exclusive = new LinkedHashSet<>();
+    private final Set<Barrier> roundDependents = new LinkedHashSet<>();
 
     /** The barriers that have begun since the last round was sent (rule B1). */
     private final List<Barrier> next = new ArrayList<>();
@@ -104,7 +104,7 @@ final class StoreReadBarriers {
     void start(Fallback fallback, Consumer<@Nullable Failure> then) {
         Barrier barrier = new Barrier(nanoClock.getAsLong(), fallback, then, new AtomicBoolean());
         synchronized (this) {
-            exclusive.add(barrier);
+            roundDependents.add(barrier);
             next.add(barrier);
         }
         startRound();
@@ -204,7 +204,7 @@ final class StoreReadBarriers {
 
     private void pass(List<Barrier> barriers) {
         synchronized (this) {
-            barriers.forEach(exclusive::remove);
+            barriers.forEach(roundDependents::remove);
         }
         barriers.forEach(barrier -> barrier.complete(null));
     }
@@ -212,7 +212,7 @@ final class StoreReadBarriers {
     private void fallBack(List<Barrier> barriers) {
         List<Barrier> first = new ArrayList<>(barriers);
         synchronized (this) {
-            first.removeIf(barrier -> !exclusive.remove(barrier));
+            first.removeIf(barrier -> !roundDependents.remove(barrier));
         }
         first.forEach(barrier -> barrier.fallback.start(barrier::complete));
     }
@@ -225,7 +225,7 @@ final class StoreReadBarriers {
                 inFlight = null;
             }
             late =
-                    exclusive.stream()
+                    roundDependents.stream()
                             .filter(barrier -> nowNanos - barrier.startNanos >= PATIENCE_NANOS)
                             .toList();
         }
@@ -239,7 +239,7 @@ final class StoreReadBarriers {
         synchronized (this) {
             isClosed = true;
             inFlight = null;
-            pending = List.copyOf(exclusive);
+            pending = List.copyOf(roundDependents);
         }
         fallBack(pending);
     }

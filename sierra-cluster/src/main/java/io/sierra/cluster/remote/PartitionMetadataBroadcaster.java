@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * end. A node sends this metadata for the partitions that it leads, or holds while they have no
  * leader. Confined to one thread, except for {@link #isUrgent} and {@link #onWatched}.
  *
- * <p>A new leader or configuration is announced at once, and so is a new end to the nodes that
+ * <p>A new leader or configuration is announced immediately, and so is a new end to the nodes that
  * {@linkplain WatchedPartitions watch} its partition. Other ends accompany the next heartbeat, so
  * that appends cause no messages to the nodes that have not asked for them.
  */

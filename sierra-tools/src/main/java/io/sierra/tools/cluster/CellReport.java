@@ -1,5 +1,7 @@
 package io.sierra.tools.cluster;
 
+import static io.sierra.tools.cluster.InfoFields.field;
+
 import io.sierra.server.info.ClusterInfoSection;
 import java.io.PrintWriter;
 import java.util.List;
@@ -11,16 +13,8 @@ import java.util.List;
 record CellReport(List<List<Integer>> cells, String whyScattered) {
     static CellReport parse(String info) {
         return new CellReport(
-                ClusterInfoSection.parseCells(field(info, ClusterInfoSection.CELLS)),
-                field(info, ClusterInfoSection.SCATTERED_REASON));
-    }
-
-    private static String field(String info, String name) {
-        return info.lines()
-                .filter(line -> line.startsWith(name + ":"))
-                .map(line -> line.substring(name.length() + 1))
-                .findFirst()
-                .orElse("");
+                ClusterInfoSection.parseCells(field(info, ClusterInfoSection.CELLS).orElse("")),
+                field(info, ClusterInfoSection.SCATTERED_REASON).orElse(""));
     }
 
     /** Prints nothing for a single cell, which is the whole cluster. */

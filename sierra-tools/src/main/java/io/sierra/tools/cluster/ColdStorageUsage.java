@@ -1,5 +1,7 @@
 package io.sierra.tools.cluster;
 
+import static io.sierra.tools.cluster.InfoFields.field;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Optional;
 
@@ -18,13 +20,6 @@ record ColdStorageUsage(
                                 Long.parseLong(archived),
                                 Long.parseLong(field(info, "archive_due_segments").orElse("0")),
                                 field(info, "archive_last_error").orElse("")));
-    }
-
-    private static Optional<String> field(String info, String name) {
-        return info.lines()
-                .filter(line -> line.startsWith(name + ":"))
-                .map(line -> line.substring(name.length() + 1))
-                .findFirst();
     }
 
     String describe() {

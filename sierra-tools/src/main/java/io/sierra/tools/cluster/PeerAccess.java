@@ -10,7 +10,8 @@ import java.util.Optional;
 
 /**
  * Decides how a tool connects to the nodes that the seed node names. An advertised address can lead
- * to any server, so a node must prove its identity before it gets the credentials or is believed.
+ * to any server, so a node must prove its identity before it gets the credentials or its report is
+ * trusted.
  *
  * @param clusterId the id that the seed has reported; empty if it is fenced or has not joined
  */

@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
                     + " cell.",
             "The nodes of a cell replicate only to each other, which takes less CPU than replicas"
                 + " that are scattered over all nodes. The cluster keeps serving during the move.",
-            "All nodes must be up, and run version 0.11.0 or later. You cannot undo the move, and"
-                    + " earlier versions can no longer join the cluster or open its data."
+            "All nodes must be up, and run a release that supports cells. You cannot undo the move,"
+                    + " and earlier versions can no longer join the cluster or open its data."
         },
         exitCodeList = {
             "0:The move has started, or the cluster already has cells.",

@@ -18,7 +18,10 @@ record ClusterTopologySnapshot(
     private static final Pattern LINE =
             Pattern.compile("(?m)^cluster_(this_node|node|refusal|partition)_?(\\d*):(.*)$");
 
-    /** A node. {@code identity} tells it from any other server that may answer at its address. */
+    /**
+     * A node. {@code identity} distinguishes it from any other server that may answer at its
+     * address.
+     */
     record Node(boolean isUp, String address, ExpectedNode identity) {}
 
     record Partition(int leader, List<Integer> voters) {}
