@@ -396,6 +396,11 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public boolean hasAllPartitions() {
+        return known == null || known.areAllHere();
+    }
+
+    @Override
     public @Nullable TopologyAdmin topology() {
         return writePath.topology();
     }

@@ -251,6 +251,11 @@ public interface Node extends AutoCloseable {
         return Map.of();
     }
 
+    /** Returns true if this node has a replica of every partition. Cheap. */
+    default boolean hasAllPartitions() {
+        return true;
+    }
+
     /** Returns the zones and node operations; null for a standalone node. */
     default @Nullable TopologyAdmin topology() {
         return null;

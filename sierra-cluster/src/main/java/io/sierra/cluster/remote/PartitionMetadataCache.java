@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,11 @@ public final class PartitionMetadataCache {
 
     /** Set before other threads use this object. */
     private LongSupplier nanoClock = System::nanoTime;
+
+    @Published private volatile Coverage coverage = new Coverage(-1, /* isComplete= */ false);
+
+    /** Whether all partitions were here at a {@link #version}. */
+    private record Coverage(long version, boolean isComplete) {}
 
     private enum Source {
         LEADER,
@@ -112,6 +118,19 @@ public final class PartitionMetadataCache {
     public boolean isHere(int partitionId) {
         ReplicaStateSnapshot view = table.viewOf(partitionId);
         return mayBeHere(partitionId, view) && !isDoubtful(partitionId, view);
+    }
+
+    /** Returns true if every partition {@linkplain #isHere is here}. */
+    public boolean areAllHere() {
+        long current = version();
+        Coverage last = coverage;
+        if (last.version != current) {
+            last =
+                    new Coverage(
+                            current, IntStream.range(0, partitionCount()).allMatch(this::isHere));
+            coverage = last;
+        }
+        return last.isComplete;
     }
 
     /**

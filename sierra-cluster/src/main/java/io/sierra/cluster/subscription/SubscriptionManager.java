@@ -144,14 +144,11 @@ public final class SubscriptionManager implements AutoCloseable {
 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
-        return areNear(partitionIds) ? threads : remoteReadThreads;
-    }
-
-    /** Returns true if no other node is needed to read these partitions. */
-    public boolean areNear(int[] partitionIds) {
-        return reader.nearby() == reader
-                || availability.areNear(partitionIds.length)
-                || IntStream.of(partitionIds).allMatch(reader::isNear);
+        boolean isNear =
+                reader.nearby() == reader
+                        || availability.areNear(partitionIds.length)
+                        || IntStream.of(partitionIds).allMatch(reader::isNear);
+        return isNear ? threads : remoteReadThreads;
     }
 
     private static ThreadFactory daemons(String prefix) {

@@ -144,7 +144,7 @@ final class PlantedSecretTest {
     /** Commands that neither accept nor return stored contents. Pub/Sub sends only new events. */
     private static final String WITHOUT_CONTENTS =
             """
-            acl asking auth cluster command config dbsize echeck ecount eerase epseq erecover
+            acl asking auth cluster command config dbsize echeck ecount eerase eidentify epseq erecover
             eresize erestore eretain eslife estreams esver etrim eunsub exists get keys module
             psubscribe pubsub punsubscribe quit readonly readwrite reset role scan select subscribe
             time ttl type unsubscribe unwatch wait watch xack xlen xnack xtrim

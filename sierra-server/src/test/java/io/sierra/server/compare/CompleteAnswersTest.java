@@ -52,7 +52,7 @@ final class CompleteAnswersTest {
             """
             eresize eack eunsub ping echo hello auth quit reset select client unsubscribe punsubscribe
             discard unwatch command config cluster readonly readwrite asking role wait time slowlog
-            latency module pubsub watch erecover erestore\
+            latency module pubsub watch erecover erestore eidentify\
             """;
 
     /** Runs once for each partition. See {@link #expand} for the placeholders. */

@@ -67,7 +67,7 @@ class ClientLibraryCommandsTest extends AbstractServerTest<ServerUnderTest> {
                 "GET k; $-1|",
                 "TYPE k; +none|",
                 "TTL k; :-2|",
-                "COMMAND COUNT; :83|",
+                "COMMAND COUNT; :84|",
                 "COMMAND DOCS nosuch; *0|",
                 "HELLO 4; -NOPROTO unsupported protocol version|",
                 "HELLO x; -ERR Protocol version is not an integer or out of range|",
@@ -136,7 +136,7 @@ class ClientLibraryCommandsTest extends AbstractServerTest<ServerUnderTest> {
         client.call("HELLO", "3");
         assertThat(client.call("COMMAND", "DOCS", "EAPPEND"))
                 .startsWith("%1\r\n$7\r\neappend\r\n%");
-        assertThat(client.call("COMMAND")).startsWith("*83\r\n*10\r\n");
+        assertThat(client.call("COMMAND")).startsWith("*84\r\n*10\r\n");
     }
 
     @Test

@@ -121,8 +121,8 @@ final class FeedPoll extends AbstractFeedPoll {
         // Only the barrier reveals the latest events of other nodes, which may come first in the
         // page, or erase events that were read ahead.
         if (!isCurrent
-                && !node.subscriptions().areNear(partitionIds)
-                && barrier.holdsBack(partitionIds, /* hasEvents= */ true, resume)) {
+                && !node.hasAllPartitions()
+                && barrier.holdsBack(partitionIds, /* hasEvents= */ false, resume)) {
             return Outcome.RETRY_SOON;
         }
         // A consumer that failed on a first page with events would start again from a later end.
