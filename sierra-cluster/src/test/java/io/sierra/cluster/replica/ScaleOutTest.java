@@ -103,7 +103,7 @@ final class ScaleOutTest {
     void newEnds_reachOtherNodesOnlyWithHeartbeats() {
         becomeDormant();
         long heartbeatsPerSecond = 4;
-        int peers = NODES - 1;
+        long peers = NODES - 1;
 
         assertThat(cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 1).metadataMessages)
                 .isLessThanOrEqualTo(NODES * peers * (heartbeatsPerSecond + 1));
