@@ -38,7 +38,7 @@ func startRealCluster(t *testing.T) *realCluster {
 	if launcher == "" {
 		t.Skip("needs the path of bin/sierradb in SERVER_LAUNCHER")
 	}
-	addresses := freeAddresses(2 * clusterSize)
+	addresses := claimAddresses(t, 2*clusterSize)
 	c := &realCluster{launcher: launcher, dir: t.TempDir(), clients: addresses[:clusterSize], peers: addresses[clusterSize:]}
 	for index := range clusterSize {
 		c.start(t, index)
@@ -46,14 +46,23 @@ func startRealCluster(t *testing.T) *realCluster {
 	return c
 }
 
-func freeAddresses(count int) []string {
-	addresses := make([]string, count)
-	for i := range addresses {
-		listener := must(net.Listen("tcp", "127.0.0.1:0"))
-		defer listener.Close()
-		addresses[i] = listener.Addr().String()
+// claimAddresses listens on the last of 200 ports, as Java's TestPorts does, and returns the first ones.
+// Outgoing connections could take an ephemeral port.
+func claimAddresses(t *testing.T, count int) []string {
+	for last := 31_999; last > 20_000; last -= 200 {
+		claim, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", last))
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { claim.Close() })
+		addresses := make([]string, count)
+		for i := range addresses {
+			addresses[i] = fmt.Sprintf("127.0.0.1:%d", last-199+i)
+		}
+		return addresses
 	}
-	return addresses
+	t.Fatal("all ranges of ports are taken")
+	return nil
 }
 
 func (c *realCluster) start(t *testing.T, index int) {

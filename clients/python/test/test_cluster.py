@@ -4,7 +4,7 @@ import asyncio
 import os
 import socket
 import subprocess
-from contextlib import ExitStack, closing, suppress
+from contextlib import closing, suppress
 from uuid import uuid4
 
 import pytest
@@ -20,15 +20,18 @@ STREAMS = [stream_in(partition, PARTITIONS) for partition in range(PARTITIONS)]
 EVENT = NewEvent("Added")
 
 
-def free_addresses(count):
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [f"127.0.0.1:{each.getsockname()[1]}" for each in sockets]
+def claim_ports():
+    """Listens on the last of 200 ports, as Java's TestPorts does. Outgoing connections could take an ephemeral port."""
+    for last in range(31_999, 20_000, -200):
+        with suppress(OSError):
+            return socket.create_server(("127.0.0.1", last))
+    raise OSError("all ranges of ports are taken")
 
 
 class Cluster:
     def __init__(self, launcher, directory):
-        addresses = free_addresses(6)
+        self.claim = claim_ports()
+        addresses = [f"127.0.0.1:{self.claim.getsockname()[1] - 199 + n}" for n in range(6)]
         clients, peers = addresses[:3], addresses[3:]
         self.urls = [f"redis://:{PASSWORD}@{address}" for address in clients]
         environment = os.environ | {
@@ -58,6 +61,7 @@ class Cluster:
         for process in self.processes:
             process.kill()
             process.wait()
+        self.claim.close()
 
 
 @pytest.fixture(scope="module")

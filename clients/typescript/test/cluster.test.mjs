@@ -18,12 +18,20 @@ const launcher = process.env.SERVER_LAUNCHER;
 const options = { skip: !launcher && "SERVER_LAUNCHER is not set", timeout: 240_000 };
 const STREAMS = Array.from({ length: 30 }, (_, i) => `stream-${i}`);
 
-async function freeAddresses(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const addresses = servers.map((server) => `127.0.0.1:${server.address().port}`);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return addresses;
+// Listens on the last of 200 ports, as Java's TestPorts does, and returns the first ones.
+// Outgoing connections could take an ephemeral port.
+async function claimAddresses(t, count) {
+  for (let last = 31_999; last > 20_000; last -= 200) {
+    const claim = createServer().listen(last, "127.0.0.1");
+    try {
+      await once(claim, "listening");
+    } catch {
+      continue;
+    }
+    t.after(() => claim.close());
+    return Array.from({ length: count }, (_, i) => `127.0.0.1:${last - 199 + i}`);
+  }
+  throw new Error("all ranges of ports are taken");
 }
 
 class Node {
@@ -72,7 +80,7 @@ async function startCluster(t, { certFile, keyFile }) {
   const directory = mkdtempSync(join(tmpdir(), "sierradb-cluster-"));
   const keys = join(directory, "cluster.keys");
   await promisify(execFile)(launcher, ["cluster", "keys", keys]);
-  const addresses = await freeAddresses(9);
+  const addresses = await claimAddresses(t, 9);
   const peers = addresses.splice(0, 3);
   const common = ["--node-count", "3", "--peers", peers.join(), "--cluster-keys", keys];
   const tls = ["--tls-certificate", certFile, "--tls-key", keyFile];
