@@ -23,7 +23,7 @@ from stores import HOST, run
 STREAM_NAMESPACE = uuid.UUID("219bd637-e279-53e9-9e2b-eabe5d9120cc")
 STREAMS_PER_NODE = 4000
 PAYLOAD = json.dumps({"note": "x" * 120})
-FOLLOWED_EVENTS = 300
+FOLLOWED_EVENTS = 1000
 SECONDS = 5
 
 

@@ -55,6 +55,13 @@ final class RebalanceCommandTest {
             }
 
             cluster.stop(3);
+            RealCluster.await(
+                    "node 0 notices the stop",
+                    () ->
+                            !Objects.requireNonNull(cluster.node(0).clusterStatus())
+                                    .nodes()
+                                    .get(3)
+                                    .isUp());
             await(cluster, "rebalance --cells", 1, "Start or replace the nodes [3]");
             cluster.start(3);
             assertThat(await(cluster, "rebalance --cells --dry-run", 0, CELLS))
