@@ -75,6 +75,9 @@ final class CellPolicy {
         if (!step.effectiveCells().isEmpty()) {
             return new CellLayout(step.effectiveCells(), "");
         }
+        if (step.replicationFactor() == 1) {
+            return new CellLayout(List.of(), ""); // a single replica cannot be scattered
+        }
         String reason =
                 Optional.ofNullable(CellDivision.obstacleIn(step))
                         .or(() -> Optional.ofNullable(outdatedNode()))
