@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.id.PartitionKeyRule;
-import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.state.UserAccountStream;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
@@ -37,7 +36,6 @@ final class ImportLineSelector {
     private Consumer<ImportBatch.Item> tombstoneListener = _ -> {};
 
     private long skippedUserLines;
-    private long skippedPolicyLines;
     private long skippedErasures;
     private long skippedExpiries;
     private long skippedStrayLines;
@@ -142,9 +140,7 @@ final class ImportLineSelector {
             }
             return null;
         }
-        if (SystemStreams.KEY_OF_RULES.toUuid().equals(event.partitionKey())
-                && event.stream().equals(SystemStreams.RETENTION.toString())) {
-            skippedPolicyLines++;
+        if (ServerStateCheck.isRecord(event)) {
             return null;
         }
         boolean isOfUsers = UserAccountStream.hasId(event.streamId().utf8());
@@ -215,10 +211,6 @@ final class ImportLineSelector {
         reportSkipped(
                 skippedUserLines,
                 "lines of the stream $users, which defines users; add --users to import them");
-        reportSkipped(
-                skippedPolicyLines,
-                "lines of the stream $retention; set the retention policies of this store with"
-                        + " ERETAIN");
         reportSkipped(
                 skippedErasures,
                 "StreamErased lines, which erase events; add --erase to apply them");

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -114,6 +115,12 @@ public final class ImportOptions {
                     "Append to a trimmed stream even if the lines are not newer than the stream's"
                             + " oldest event. Such lines may have been imported before.")
     private boolean appendsOlder;
+
+    @Mixin private ServerStateOptions serverState = new ServerStateOptions();
+
+    ServerStateOptions serverState() {
+        return serverState;
+    }
 
     boolean renumbers() {
         return renumbers;

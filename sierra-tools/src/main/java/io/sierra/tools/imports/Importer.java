@@ -4,22 +4,15 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.server.text.ControlCharacters;
-import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.format.RecordReadResult;
 import io.sierra.tools.remote.ReconnectingClient;
-import io.sierra.tools.remote.RetryBackoff;
-import io.sierra.tools.remote.StreamBounds;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -29,35 +22,23 @@ public final class Importer implements AutoCloseable {
     /** Enough lines for the server to share syncs between appends. */
     public static final int BATCH_LINES = 500;
 
-    /**
-     * A file's batches grow up to this size while none needs a retry, which sends most lines again.
-     */
-    private static final int MAX_BATCH_LINES =
-            Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 17, BATCH_LINES, 4_000);
-
     /** Bounds the memory of a batch with large events. */
-    private static final int BATCH_BYTES = 8 << 20;
-
-    /** Beside a larger batch, the heap may have no room for a long line. */
-    private static final long READ_AHEAD_BYTES =
-            Math.min(2L * BATCH_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / 32);
+    static final int BATCH_BYTES = 8 << 20;
 
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final ImportProgressReporter log;
-    private final CrossPartitionOrderPreserver order;
-    private final StreamVersionCache knownVersions;
     private final PartitionKeyRule keyRule;
     private final ImportInput input;
     private final ImportFileSummary prescan = new ImportFileSummary();
     private final ConcurrentAppendGuard guard;
-    private final StreamEventOrderCheck streamOrder = new StreamEventOrderCheck();
+    private final EventAppender appender;
+    private final ServerStateCheck serverState;
+    private final ImportJob job;
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
     private final DeadlineImporter deadlines = new DeadlineImporter();
     private final ImportLineSelector selector;
-    private final Map<Integer, Long> ends = new HashMap<>();
-    private final ImportPositionMapping positions = new ImportPositionMapping();
 
     /** Null if the whole input was validated before the import began. */
     private @Nullable PipedImportScheduler pipe;
@@ -71,21 +52,8 @@ public final class Importer implements AutoCloseable {
     /** True until the user is warned that a pipe cannot be compared with the stored events. */
     private boolean needsPipeWarning;
 
-    private int batchLines = BATCH_LINES;
-    private long batchBytes;
-
-    /**
-     * Parses the next lines while the server stores a batch. A pipe could block, so it is not read
-     * ahead.
-     */
-    private Runnable readAhead = () -> {};
-
     private boolean isRejected;
-    private long renumbered;
-    private long displaced;
-    private long skipped;
-    private long added;
-    private long alreadyStored;
+    private long batchBytes;
     private long failed;
     private long erased;
 
@@ -120,16 +88,14 @@ public final class Importer implements AutoCloseable {
         this.log = log;
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
-        this.order = new CrossPartitionOrderPreserver(link, log);
-        this.knownVersions = new StreamVersionCache(link, keyRule, ImportFileValidator.TABLE_BYTES);
         this.guard = new ConcurrentAppendGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
-        this.selector = newSelector(log::warn);
-    }
-
-    private ImportLineSelector newSelector(Consumer<String> warn) {
-        return new ImportLineSelector(link, options, keyRule, prescan, warn);
+        this.job = new ImportJob(input, link, options, log, keyRule, prescan);
+        this.selector = job.newSelector(log::warn);
+        this.serverState = new ServerStateCheck(options.serverState(), keyRule);
+        this.appender =
+                new EventAppender(job, guard, reimports, this::mapVersion, this::onRejected);
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
@@ -210,7 +176,9 @@ public final class Importer implements AutoCloseable {
     }
 
     private String outcomeOfRejection() {
-        return added == 0 ? "nothing was imported" : "only the first lines were imported";
+        return appender.added() == 0
+                ? "nothing was imported"
+                : "only the first lines were imported";
     }
 
     /** Returns true if a pipe failed its validation after the import had begun. */
@@ -219,7 +187,6 @@ public final class Importer implements AutoCloseable {
     }
 
     private boolean validate(boolean isEmpty) throws IOException {
-        boolean canExpire = StreamBounds.canExpire(link);
         boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         ImportFileValidator validator =
@@ -229,6 +196,7 @@ public final class Importer implements AutoCloseable {
                 ImportFileValidator.TABLE_BYTES,
                 (location, event) -> {
                     prescan.add(location, event, keys);
+                    serverState.add(event);
                     if (isStrict) {
                         checkSize(event);
                     }
@@ -240,23 +208,11 @@ public final class Importer implements AutoCloseable {
         if (log.problems() > 0) {
             return false;
         }
-        boolean validatesCheckpoints = options.unfinished() == null && prescan.hasCheckpoints();
-        if (!canExpire && !prescan.hasSnapshots() && !validatesCheckpoints) {
-            return true;
-        }
-        ImportLineSelector lines = newSelector(_ -> {});
-        ImportDryRun dryRun = new ImportDryRun(link, prescan, reimports, canExpire);
-        try (ImportFileReader file = input.open()) {
-            lines.forEachBatch(file, log, dryRun::compare);
-        }
-        if (validatesCheckpoints) {
-            lines.checkpoints().requireCaughtUp(link);
-        }
-        if (!options.appendsOlder()) {
-            reimports.requireNewer(outcomeOfRejection());
-        }
-        snapshots.expectMismatches(dryRun.mismatchedSnapshots(), outcomeOfRejection());
-        return true;
+        List<String> refusals = new ArrayList<>(serverState.refusals(link, log::warn));
+        refusals.addAll(
+                new SystemLineCheck(job, reimports, snapshots).refusals(outcomeOfRejection()));
+        refusals.forEach(log::warn);
+        return refusals.isEmpty();
     }
 
     private void compareWithStore(long streams) throws IOException {
@@ -265,7 +221,7 @@ public final class Importer implements AutoCloseable {
         }
         if (prescan.hasExportedEvents()) {
             try (ImportFileReader file = input.open()) {
-                newSelector(_ -> {})
+                job.newSelector(_ -> {})
                         .forEachBatch(file, log, new MissingEarlierEventCheck(link, log)::compare);
             }
         }
@@ -286,7 +242,7 @@ public final class Importer implements AutoCloseable {
             ImportVersionConflictCheck check =
                     new ImportVersionConflictCheck(link, options, guard, log, evidence, prescan);
             try (ImportFileReader file = input.open()) {
-                newSelector(_ -> {})
+                job.newSelector(_ -> {})
                         .forEachBatch(file, log, items -> check.compare(items, slice, slices));
                 check.report(file);
             }
@@ -309,11 +265,7 @@ public final class Importer implements AutoCloseable {
     /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
     void run(ImportFileReader file) throws IOException {
         if (input.isRepeatable()) {
-            readAhead =
-                    () ->
-                            file.readAhead(
-                                    batchLines,
-                                    batchBytes < READ_AHEAD_BYTES ? READ_AHEAD_BYTES : 0);
+            appender.readAheadIn(file, () -> batchBytes);
         } else {
             file.detectPauses();
         }
@@ -343,25 +295,10 @@ public final class Importer implements AutoCloseable {
             selector.report();
             log.warn(snapshots.notImported(), "snapshots were not imported");
             deadlines.report(log::warn);
-            streamOrder.report(log);
-            order.report(/* wasValidated= */ pipeVersions == null);
+            appender.report(/* wasValidated= */ pipeVersions == null);
             if (pipeVersions != null) {
                 file.notes().forEach(log::warn);
             }
-            log.warn(
-                    renumbered,
-                    "events received lower versions than in the file, because the file lacks"
-                        + " earlier events: versions that applications have recorded are not valid"
-                        + " in this store");
-            log.warn(
-                    displaced,
-                    "events received higher versions than in the file, because their streams have"
-                            + " other events in this store. "
-                            + ImportVersionConflictCheck.CORRECTION_HINT);
-            log.warn(
-                    skipped,
-                    "lines were skipped: a later line of their stream is already stored, so they"
-                            + " were imported before and have expired");
         }
     }
 
@@ -375,9 +312,14 @@ public final class Importer implements AutoCloseable {
     private void importCheckpoints() throws IOException {
         CheckpointImporter checkpoints = selector.checkpoints();
         List<ImportBatch.Item> translated =
-                checkpoints.translate(ends, positions, options.unfinished(), link, log::warn);
+                checkpoints.translate(
+                        appender.ends(),
+                        appender.positions(),
+                        options.unfinished(),
+                        link,
+                        log::warn);
         if (!translated.isEmpty()) {
-            sendAll(new ImportBatch(translated, order, knownVersions, this::onRejected));
+            appender.appendUncounted(translated);
             log.warn(
                     translated.stream()
                             .map(item -> item.event().stream())
@@ -391,7 +333,8 @@ public final class Importer implements AutoCloseable {
     }
 
     Summary summary() {
-        return new Summary(added, alreadyStored, skipped, failed, erased);
+        return new Summary(
+                appender.added(), appender.alreadyStored(), appender.skipped(), failed, erased);
     }
 
     private boolean sendNextBatch(ImportFileReader file) throws IOException {
@@ -428,7 +371,7 @@ public final class Importer implements AutoCloseable {
     private boolean fill(List<ImportBatch.Item> items, ImportFileReader file) throws IOException {
         batchBytes = 0;
         boolean continues = true;
-        while (continues && items.size() < batchLines && batchBytes < BATCH_BYTES) {
+        while (continues && items.size() < appender.batchLines() && batchBytes < BATCH_BYTES) {
             switch (file.next()) {
                 case RecordReadResult.Line line -> continues = addLine(line.text(), items, file);
                 case RecordReadResult.BadLine bad ->
@@ -478,74 +421,7 @@ public final class Importer implements AutoCloseable {
                         + " event has no version or is from a SierraDB export. Lines may be stored"
                         + " twice or out of order; import a file to prevent that");
         }
-        for (ImportBatch.Item item : items) {
-            long position = prescan.positionOf(item);
-            if (position >= 0) {
-                mapVersion(item.event(), position);
-            }
-        }
-        List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
-        unknown.removeIf(prescan::isStoredUnderOtherId);
-        alreadyStored += items.size() - unknown.size();
-        IdentityHashMap<EventLine, Long> versions = new IdentityHashMap<>(unknown.size());
-        ImportBatch batch =
-                new ImportBatch(
-                        unknown,
-                        order,
-                        knownVersions,
-                        this::onRejected,
-                        (line, version) -> {
-                            versions.put(line, version);
-                            onStored(line, version);
-                        },
-                        this::recordPosition,
-                        reimports::wasReached);
-        try {
-            sendAll(batch);
-            // Retries settle the lines in another order than that of the file.
-            for (ImportBatch.Item item : unknown) {
-                streamOrder.add(item.event(), versions.getOrDefault(item.event(), -1L));
-            }
-        } finally {
-            added += batch.added();
-            log.warn(
-                    batch.unanswered(),
-                    "more lines may have been stored; repeat the import to complete it");
-            alreadyStored += batch.alreadyStored();
-            skipped += batch.skipped();
-        }
-    }
-
-    private void sendAll(ImportBatch batch) throws IOException {
-        RetryBackoff backoff = link.newBackoff();
-        batchLines = input.isRepeatable() ? Math.min(2 * batchLines, MAX_BATCH_LINES) : BATCH_LINES;
-        while (!batch.isDone()) {
-            if (batch.sendOnce(link, guard::check, readAhead)) {
-                backoff.onProgress();
-            } else {
-                backoff.pause("appends", batch.lastError());
-            }
-            batchLines = batch.isDone() ? batchLines : BATCH_LINES;
-        }
-    }
-
-    private void onStored(EventLine line, long version) {
-        // The versions of other stores may start at 1.
-        renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
-        boolean isCompared =
-                !options.ignoresVersions()
-                        && line.streamVersion() >= 0
-                        && !(line.isExported() && SystemStreamKind.of(line.stream()) != null);
-        displaced += isCompared && version > line.streamVersion() ? 1 : 0;
-        guard.onStored(line, version);
-        mapVersion(line, version);
-    }
-
-    private void recordPosition(EventLine line, int partition, long sequence) {
-        ends.merge(partition, sequence + 1, Math::max);
-        if (!input.isRepeatable() || prescan.hasCheckpoints()) {
-            positions.add(line, partition, sequence);
-        }
+        appender.append(items);
     }
 
     private void mapVersion(EventLine line, long version) {
@@ -575,7 +451,7 @@ public final class Importer implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (deadlines;
-                positions;
+                appender;
                 PipedImportScheduler _ = pipe) {
             snapshots.close();
         }
