@@ -116,6 +116,13 @@ public final class ImportOptions {
                             + " oldest event. Such lines may have been imported before.")
     private boolean appendsOlder;
 
+    @Option(
+            names = "--keep-deleted",
+            description =
+                    "Keep the events and deadlines that the source store has deleted, erased or"
+                            + " canceled since an earlier import.")
+    private boolean keepsDeleted;
+
     @Mixin private ServerStateOptions serverState = new ServerStateOptions();
 
     ServerStateOptions serverState() {
@@ -124,6 +131,10 @@ public final class ImportOptions {
 
     boolean renumbers() {
         return renumbers;
+    }
+
+    boolean keepsDeleted() {
+        return keepsDeleted;
     }
 
     boolean appendsOlder() {
