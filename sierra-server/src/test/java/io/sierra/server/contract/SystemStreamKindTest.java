@@ -159,7 +159,10 @@ class SystemStreamKindTest {
                                 .exitCode())
                 .isZero();
         assertKinds(
-                Files.readString(file).replaceAll("(?m)^\\{\"stream\":\"", "\n"), Reader.EXPORT);
+                Files.readString(file)
+                        .replace("$pending-user\",\"name\":\"Groups", "no record")
+                        .replaceAll("(?m)^\\{\"stream\":\"", "\n"),
+                Reader.EXPORT);
     }
 
     @Test

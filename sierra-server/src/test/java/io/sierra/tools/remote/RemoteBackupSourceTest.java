@@ -42,7 +42,10 @@ final class RemoteBackupSourceTest {
                                 "+sierradb_version:0.9.0\r\n")) {
             for (CommandLineResult run :
                     List.of(
-                            older.run(directory, "export"),
+                            older.run(
+                                    directory,
+                                    "export",
+                                    "--output=" + directory.resolve("out.jsonl")),
                             older.run(directory, "import", file.toString()),
                             older.run(directory, "backup", "target"))) {
                 assertThat(run.exitCode()).isOne();

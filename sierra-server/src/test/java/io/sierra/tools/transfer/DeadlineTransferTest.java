@@ -321,7 +321,8 @@ final class DeadlineTransferTest {
         source.call("ACL", "SETUSER", "admin", "on", ">secret", "~*", "+@all");
         source.call("ACL", "SETUSER", "default", "resetkeys", "~a*");
 
-        assertThat(exportedDeadlines("--name=Placed")).containsExactlyInAnyOrder("a", "ab");
+        assertThat(exportedDeadlines("--prefix=a")).containsExactlyInAnyOrder("a", "ab");
+        assertThat(exportedDeadlines("--readable-only")).containsExactlyInAnyOrder("a", "ab");
         assertThat(exportedDeadlines("--stream=a")).containsExactly("a");
     }
 

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 /**
  * An in-memory server for import and export tests. It supports HELLO, EAPPEND with deduplication
  * and expected versions, ESVER, ESLIFE, EPSEQ, ESCAN and EPSCAN, and can reject appends and drop
- * connections. It has no deadlines, and no fractions of a millisecond.
+ * connections. It has no deadlines, groups or fractions of a millisecond.
  */
 final class FakeServer implements AutoCloseable {
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
@@ -134,6 +134,8 @@ final class FakeServer implements AutoCloseable {
                     last(out, count(event -> isIn(event, stream, key(stream, options))) - 1);
             case "ESLIFE" -> life(out, count(event -> isIn(event, stream, key(stream, options))));
             case "ELATERS" -> text(out, "%2\r\n+deadlines\r\n*0\r\n+has_more\r\n#f\r\n");
+            case "ESTREAMS" -> text(out, "%2\r\n+streams\r\n*0\r\n+has_more\r\n#f\r\n");
+            case "XINFO" -> text(out, "*0\r\n");
             case "ECUT" -> text(out, "*0\r\n");
             case "EPSEQ" -> last(out, count(event -> event.partition == partition(stream)) - 1);
             case "ESCAN" ->

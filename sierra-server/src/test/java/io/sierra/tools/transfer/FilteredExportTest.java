@@ -65,7 +65,7 @@ final class FilteredExportTest {
     }
 
     @Test
-    void tildeStreamWithOtherEvents_isReportedOrIncluded() throws IOException {
+    void tildeStreamWithOtherEvents_needsAnOption() throws IOException {
         server.call("EAPPEND", "cart~", "Snapshot", "text");
         server.call("EAPPEND", "file~", "Uploaded", "text");
         server.call("EAPPEND", "~", "Other", "text");
@@ -75,7 +75,10 @@ final class FilteredExportTest {
                 .doesNotContain("cart~");
         assertThat(exportWithoutServerFilters("--events-only --name=Other").err())
                 .doesNotContain("file~");
-        assertThat(export("--contains=text")).singleElement().asString().contains("Other");
+        assertThat(export("--contains=text --without-tilde-streams"))
+                .singleElement()
+                .asString()
+                .contains("Other");
         assertThat(export("--contains=text --tilde-streams"))
                 .hasSize(2)
                 .noneMatch(line -> line.contains("Snapshot"));

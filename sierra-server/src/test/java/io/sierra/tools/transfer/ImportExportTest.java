@@ -164,7 +164,7 @@ final class ImportExportTest {
 
         CommandLineResult run = importFile(file);
         assertThat(run.out()).contains("1 new, 0 already there, 0 failed");
-        assertThat(run.err()).contains("1 lines of the stream $retention", "ERETAIN");
+        assertThat(run.exitCode()).as(run.err()).isZero();
     }
 
     @Test
@@ -499,13 +499,13 @@ final class ImportExportTest {
     }
 
     @Test
-    void export_missingStream_writesEmptyFileAndWarns() throws Exception {
+    void export_missingStream_failsAndKeepsTheFile() throws Exception {
         Path file = Files.writeString(directory.resolve("out.jsonl"), "of yesterday");
 
         CommandLineResult run = export("--stream", "größe", "-o", file.toString());
-        assertThat(run.exitCode()).isZero();
-        assertThat(run.err()).startsWith("stream 'größe' does not exist; if it was written with");
-        assertThat(file).isEmptyFile();
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("stream 'größe' does not exist; if it was written with");
+        assertThat(file).hasContent("of yesterday");
     }
 
     /** By default picocli would expand {@code @name} as an argument file. */

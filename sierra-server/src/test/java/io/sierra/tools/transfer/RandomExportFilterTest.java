@@ -4,14 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,13 +82,13 @@ final class RandomExportFilterTest {
     }
 
     private void compareExports(TransferServerFixture server, Random random) throws Exception {
-        server.exportTo(directory.resolve("all.jsonl"));
+        server.exportTo(directory.resolve("all.jsonl"), "--readable-only");
         StringBuilder actual = new StringBuilder(READ_MACRO);
         StringBuilder expected = new StringBuilder(READ_MACRO);
         for (int i = 0; i < EXPORTS; i++) {
             Map<String, String> filters = randomFilters(random);
             String file = i + ".jsonl";
-            server.exportTo(directory.resolve(file), filters.keySet().toArray(String[]::new));
+            export(server, directory.resolve(file), filters.keySet());
             String label = String.join(" ", filters.keySet());
             actual.append(query(label, file, "true"));
             expected.append(query(label, "all.jsonl", String.join(" AND ", filters.values())));
@@ -92,6 +96,21 @@ final class RandomExportFilterTest {
         assertThat(run("duckdb", "-csv", "-c", actual.toString()))
                 .contains("Req-")
                 .isEqualTo(run("duckdb", "-csv", "-c", expected.toString()));
+    }
+
+    /** An export that is rejected because it has no tombstones counts as empty. */
+    private void export(TransferServerFixture server, Path file, Set<String> filters)
+            throws IOException {
+        List<String> arguments =
+                new ArrayList<>(List.of("export", "--readable-only", "--output=" + file));
+        arguments.add("--address=127.0.0.1:" + server.address().getPort());
+        arguments.addAll(filters);
+        CommandLineResult result =
+                CommandLineResult.of(directory, arguments.toArray(String[]::new));
+        if (result.exitCode() != 0) {
+            assertThat(result.err()).contains("StreamErased tombstones");
+            Files.writeString(file, "");
+        }
     }
 
     private static String query(String label, String file, String condition) {

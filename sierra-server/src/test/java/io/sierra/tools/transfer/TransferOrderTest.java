@@ -284,7 +284,9 @@ final class TransferOrderTest {
                                                 .out()
                                                 .lines()))
                 .containsExactlyInAnyOrderElementsOf(
-                        Files.readAllLines(server.exportTo(directory.resolve("all.jsonl"))));
+                        Files.readAllLines(server.exportTo(directory.resolve("all.jsonl"))).stream()
+                                .filter(line -> !line.contains("\"name\":\"Groups\""))
+                                .toList());
     }
 
     @Test

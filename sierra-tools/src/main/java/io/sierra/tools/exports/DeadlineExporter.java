@@ -14,7 +14,6 @@ import io.sierra.tools.remote.ExportScanSpec;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -59,7 +58,6 @@ final class DeadlineExporter {
     private long lastVersion = ABSENT;
     private int maxRecordBytes = 1;
     private long written;
-    private @Nullable String refusal;
 
     /** Tells whether the export includes an event. */
     interface Selection {
@@ -229,9 +227,8 @@ final class DeadlineExporter {
         while (hasMore) {
             RespValue reply =
                     link.call(List.of("ELATERS", "PREFIX", prefix, "AFTER", after), "NOPERM");
-            if (reply instanceof RespValue.Failed error) {
-                refusal = error.message();
-                return;
+            if (ExportPermissions.isDenied(reply)) {
+                return; // only with --readable-only
             }
             List<Pending> deadlines = new ArrayList<>();
             for (RespValue.Dictionary entry : StreamRef.entriesOf(reply, "deadlines")) {
@@ -311,9 +308,8 @@ final class DeadlineExporter {
 
     private boolean isListed(Pending deadline) throws IOException {
         RespValue reply = link.call(List.of("ELATERS", "PREFIX", deadline.stream.name()), "NOPERM");
-        if (reply instanceof RespValue.Failed error) {
-            refusal = error.message();
-            return false;
+        if (ExportPermissions.isDenied(reply)) {
+            return false; // only with --readable-only
         }
         for (RespValue.Dictionary entry : StreamRef.entriesOf(reply, "deadlines")) {
             if (entry.text("event_id").equals(deadline.eventId)) {
@@ -323,12 +319,7 @@ final class DeadlineExporter {
         return false;
     }
 
-    void report(PrintWriter err) {
-        if (written > 0) {
-            err.printf("exported %,d pending deadlines%n", written);
-        }
-        if (refusal != null) {
-            err.println("the export does not include pending deadlines: " + refusal);
-        }
+    long written() {
+        return written;
     }
 }

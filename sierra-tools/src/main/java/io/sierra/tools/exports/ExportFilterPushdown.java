@@ -66,7 +66,7 @@ final class ExportFilterPushdown {
     }
 
     private List<Object> prefixes() {
-        String prefix = filter.prefix();
+        String prefix = filter.scope().prefix();
         if (prefix.isEmpty()) {
             return List.of();
         }

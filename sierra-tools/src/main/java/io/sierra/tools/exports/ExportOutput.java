@@ -1,5 +1,7 @@
 package io.sierra.tools.exports;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.storage.io.FileAccess;
 import io.sierra.storage.io.InodeExhaustionDetector;
 import java.io.Closeable;
@@ -22,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The destination of an export. Pipes and devices receive the events immediately. A regular file
  * changes only once the export is complete, and keeps its owner, its links and its mode, except
- * that {@linkplain FileAccess others lose their access}.
+ * that {@linkplain FileAccess others lose their access}. Any other destination of a failed export
+ * ends with a line that is not JSON, so that its reader fails too.
  */
 final class ExportOutput implements Closeable {
     private static final Path STANDARD_OUTPUT = Path.of("/dev/stdout");
@@ -33,6 +36,9 @@ final class ExportOutput implements Closeable {
     private static final Pattern DESCRIPTOR =
             Pattern.compile("/dev/stderr|/(dev|proc/\\w+)/fd/\\d+");
 
+    private static final byte[] FAILURE_LINE =
+            "\nthe export failed and this output is incomplete\n".getBytes(UTF_8);
+
     /** Null for standard output. */
     private final @Nullable Path file;
 
@@ -40,6 +46,8 @@ final class ExportOutput implements Closeable {
 
     /** Holds the incomplete export; null if {@link #stream} writes to the destination. */
     private @Nullable Path partialFile;
+
+    private boolean isCommitted;
 
     private ExportOutput(@Nullable Path file, @Nullable OutputStream stream) {
         this.file = file;
@@ -112,6 +120,7 @@ final class ExportOutput implements Closeable {
     /** Publishes the complete export. */
     void commit() throws IOException {
         stream().close();
+        isCommitted = true;
         Path complete = partialFile;
         if (file != null
                 && complete != null
@@ -154,6 +163,13 @@ final class ExportOutput implements Closeable {
 
     @Override
     public void close() throws IOException {
+        try {
+            if (stream != null && !isCommitted) {
+                stream.write(FAILURE_LINE);
+            }
+        } catch (IOException _) {
+            // The destination is the reason for the failure.
+        }
         try {
             if (stream != null && !isStandardOutput()) {
                 stream.close();

@@ -1,6 +1,7 @@
 package io.sierra.tools.exports;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.tools.ProgressBar;
 import io.sierra.tools.remote.ExportScanSpec;
 import io.sierra.tools.remote.ReconnectingClient;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +24,8 @@ final class Exporter implements ScanMerger.Receiver {
     private final EventLineWriter writer;
     private final @Nullable DeadlineExporter deadlines;
     private final ProgressBar progress;
+    private final @Nullable FeedOrderGuard order;
+    private final @Nullable ConcurrentTrimGuard trims;
     private long expected;
 
     /** The number of positions that the scans have passed, which includes skipped events. */
@@ -34,6 +36,7 @@ final class Exporter implements ScanMerger.Receiver {
     Exporter(
             ReconnectingClient link,
             ExportFilter filter,
+            ExportPermissions permissions,
             EventLineWriter writer,
             @Nullable DeadlineExporter deadlines,
             ProgressBar progress) {
@@ -42,20 +45,26 @@ final class Exporter implements ScanMerger.Receiver {
         this.writer = writer;
         this.deadlines = deadlines;
         this.progress = progress;
+        boolean copiesStore = filter.copiesStreams() && filter.scope().isWholeStore();
+        this.order =
+                copiesStore && !permissions.mayBackUp() ? new FeedOrderGuard(permissions) : null;
+        boolean hasTombstones =
+                filter.copiesStreams() && filter.scope().includesSystemStream(Tombstone.STREAM);
+        this.trims =
+                filter.selectsWholeStreams() && !hasTombstones
+                        ? new ConcurrentTrimGuard(link)
+                        : null;
     }
 
     /** Writes the events and deadlines of the scans. Returns the number of events. */
-    long export(List<ExportScanSpec> scans, Consumer<String> warn) throws IOException {
+    long export(List<ExportScanSpec> scans) throws IOException {
         expected = scans.stream().mapToLong(ExportScanSpec::count).sum();
         if (scans.getFirst().isOfStream()) {
             for (ExportScanSpec scan : scans) {
                 var _ = ScanMerger.merge(List.of(scan), link, this);
             }
-        } else if (!ScanMerger.merge(scans, link, this)) {
-            progress.clear();
-            warn.accept(
-                    "events of the same millisecond may not be in the order of the feed: the exact"
-                            + " order needs the permissions of a backup");
+        } else {
+            var _ = ScanMerger.merge(scans, link, this);
         }
         if (deadlines != null) {
             deadlines.finish(writer);
@@ -71,6 +80,9 @@ final class Exporter implements ScanMerger.Receiver {
             if ((deadlines == null || deadlines.onRead(event, scan)) && filter.matches(event)) {
                 selected.add(event);
             }
+        }
+        if (trims != null) {
+            trims.check(selected);
         }
         Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(selected, link);
         if (!obsolete.isEmpty()) {
@@ -89,7 +101,8 @@ final class Exporter implements ScanMerger.Receiver {
     public ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
         EventLineWriter.Event event = EventLineWriter.Event.of(reply);
         written++;
-        return writer.prepare(event);
+        ScanCursor.Delivery delivery = writer.prepare(event);
+        return order == null ? delivery : order.guard(reply, delivery);
     }
 
     @Override

@@ -93,7 +93,7 @@ public final class Importer implements AutoCloseable {
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
         this.job = new ImportJob(input, link, options, log, keyRule, prescan);
         this.selector = job.newSelector(log::warn);
-        this.serverState = new ServerStateCheck(options.serverState(), keyRule);
+        this.serverState = new ServerStateCheck(options.serverState());
         this.appender =
                 new EventAppender(job, guard, reimports, this::mapVersion, this::onRejected);
     }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,17 +42,16 @@ public record ExportScanSpec(
     }
 
     public static List<ExportScanSpec> ofStore(ReconnectingClient link) throws IOException {
-        int partitions = link.partitionCount();
         List<ExportScanSpec> scans = new ArrayList<>();
-        for (String id : IntStream.range(0, partitions).mapToObj(Integer::toString).toList()) {
+        for (int id = 0; id < link.partitionCount(); id++) {
             scans.add(ofPartition(link, id));
         }
         return scans;
     }
 
-    /** Creates the scan of a partition, given its id or one of its partition keys. */
-    public static ExportScanSpec ofPartition(ReconnectingClient link, String selector)
+    public static ExportScanSpec ofPartition(ReconnectingClient link, int partitionId)
             throws IOException {
+        String selector = Integer.toString(partitionId);
         long end = countUpTo(link.call(List.of("EPSEQ", selector)));
         return new ExportScanSpec(
                 List.of("EPSCAN", selector),
@@ -86,14 +84,6 @@ public record ExportScanSpec(
         return found.isEmpty()
                 ? OptionalLong.empty()
                 : OptionalLong.of(found.getFirst().number("partition_sequence"));
-    }
-
-    /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
-    public static long idOfPartition(ReconnectingClient link, String selector) throws IOException {
-        // Backward, because the oldest event may follow many expired events.
-        RespValue page = link.call(List.of("EPSCAN", selector, "+", "-", "COUNT", "1"));
-        List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
-        return events.isEmpty() ? -1 : events.getFirst().number("partition_id");
     }
 
     /** Creates the scan of a stream, which may be empty. A null key means the default key. */

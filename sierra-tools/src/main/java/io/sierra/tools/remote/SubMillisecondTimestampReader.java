@@ -75,7 +75,7 @@ public final class SubMillisecondTimestampReader {
     }
 
     /** Returns false if the user lacks the permissions that {@link #of} needs. */
-    static boolean arePermitted(ReconnectingClient link) throws IOException {
+    public static boolean arePermitted(ReconnectingClient link) throws IOException {
         // The server checks permissions before it rejects the partition.
         RespValue reply = link.call(List.of("ECUT", "FRACTIONS", -1, 0, 0), "NOPERM", "INVALIDARG");
         return !(reply instanceof RespValue.Failed error && error.code().equals("NOPERM"));
