@@ -4,6 +4,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.client.test.InMemoryEventStore.CommandException;
 import io.sierra.protocol.argument.TimeArgument;
 import io.sierra.protocol.id.PartitionKey;
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -156,12 +158,18 @@ final class ArgumentParser {
 
     /** Reads epoch milliseconds, a date, or a time with an offset. */
     long millis(String option) throws CommandException {
+        return millis(option, number -> TimeArgument.problemWithBound(BigDecimal.valueOf(number)));
+    }
+
+    private long millis(String option, LongFunction<@Nullable String> problemWith)
+            throws CommandException {
         String word = next("time after " + option);
         try {
             if (isNumber(word)) {
                 long millis =
                         new BigInteger(word).min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
-                refuse(TimeArgument.problemWith(option, millis));
+                String problem = problemWith.apply(millis);
+                refuse(problem == null ? null : option + " " + problem);
                 return millis;
             }
             return word.indexOf('T') < 0
@@ -176,7 +184,7 @@ final class ArgumentParser {
 
     /** Reads a time and validates that it is in the range of event timestamps. */
     long eventMillis(String option) throws CommandException {
-        long millis = millis(option);
+        long millis = millis(option, TimeArgument::problemWithTimestamp);
         if (millis < 0 || millis > LAST_EVENT_MILLIS) {
             throw new CommandException("INVALIDARG " + option + " must be between 1970 and 2262");
         }

@@ -1,5 +1,6 @@
 package io.sierra.server.text;
 
+import io.sierra.protocol.argument.TimeArgument;
 import io.sierra.protocol.id.TextExcerpt;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses timestamps: Unix milliseconds, ISO 8601 with an offset, or a date (midnight UTC). */
 public final class TimeParser {
-    public static final String EXAMPLE = "2024-05-06T07:08:09Z";
-
     /** The latest event timestamp, in milliseconds: its value in nanoseconds must fit 63 bits. */
     private static final long MAX_EVENT_MILLIS = Long.MAX_VALUE / 1_000_000;
 
@@ -67,12 +66,12 @@ public final class TimeParser {
                 default ->
                         throw new IllegalArgumentException(
                                 "must have an offset, as in %s or 2024-05-06T07:08:09+02:00, not %s"
-                                        .formatted(EXAMPLE, TextExcerpt.of(text)));
+                                        .formatted(TimeArgument.EXAMPLE, TextExcerpt.of(text)));
             };
         } catch (DateTimeException | ArithmeticException e) { // overflow after the year 292278994
             throw new IllegalArgumentException(
                     "must be milliseconds since 1970 or a time like %s, not %s"
-                            .formatted(EXAMPLE, TextExcerpt.of(text)),
+                            .formatted(TimeArgument.EXAMPLE, TextExcerpt.of(text)),
                     e);
         }
     }

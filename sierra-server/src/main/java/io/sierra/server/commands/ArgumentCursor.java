@@ -18,11 +18,13 @@ import io.sierra.server.text.TimeParser;
 import io.sierra.server.text.UnsignedLongParser;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.UuidParser;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -432,17 +434,22 @@ public final class ArgumentCursor {
 
     /** Consumes the required bound of a time range after an option, in epoch milliseconds. */
     public long takeTime(String option) {
-        refuseSeconds(option);
+        checkNumber(option, number -> TimeArgument.problemWithBound(BigDecimal.valueOf(number)));
         return Math.max(0, takeMillis(option)); // no event is older than the epoch
     }
 
     /** Rejects the next argument, the time after an option, if it is a number of seconds. */
     public void refuseSeconds(String option) {
+        checkNumber(option, TimeArgument::problemWithTimestamp);
+    }
+
+    /** Rejects the next argument if it is a number that has a problem. */
+    private void checkNumber(String option, LongFunction<@Nullable String> problemWith) {
         int before = position;
-        String problem = takeNumber() ? TimeArgument.problemWith(option, cutNumber()) : null;
+        String problem = takeNumber() ? problemWith.apply(cutNumber()) : null;
         backTo(before);
         if (problem != null) {
-            throw invalidArgument(problem);
+            throw invalidArgument(option + " " + problem);
         }
     }
 

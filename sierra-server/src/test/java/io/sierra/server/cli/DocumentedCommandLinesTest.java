@@ -107,7 +107,7 @@ final class DocumentedCommandLinesTest {
                         "--config /etc/sierradb/sierra.toml",
                         "--format mysql",
                         "--bytea keep",
-                        "--timestamps ns",
+                        "--timestamps s",
                         "--timezone UTC");
     }
 
@@ -155,8 +155,8 @@ final class DocumentedCommandLinesTest {
     @Test
     void compactDate_isNoTimeOfAnExport() {
         assertThat(errorOf(List.of("export", "--to-time", "20240131")))
-                .hasMessageContaining("a date without separators");
-        assertThat(errorOf(List.of("export", "--to-time", "10000"))).isNull();
+                .hasMessageContaining("gives no year from 1980");
+        assertThat(errorOf(List.of("export", "--to-time", "1970-01-01T00:00:10Z"))).isNull();
     }
 
     @Test

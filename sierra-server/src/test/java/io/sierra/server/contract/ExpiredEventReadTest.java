@@ -173,7 +173,11 @@ class ExpiredEventReadTest {
         List<Long> named = List.of(LONG - 2L, LONG - 1L, LONG + 19L, LONG + 20L);
         for (boolean isBackwards : new boolean[] {false, true}) {
             for (String options :
-                    List.of("", " NAMES 1 Named", " FROMTIME 1001", " CONTAINS text")) {
+                    List.of(
+                            "",
+                            " NAMES 1 Named",
+                            " FROMTIME 1970-01-01T00:00:01.001Z",
+                            " CONTAINS text")) {
                 for (String stream : STREAMS) {
                     assertThat(scan("ESCAN " + stream, isBackwards, options))
                             .as(stream + options)
@@ -233,7 +237,7 @@ class ExpiredEventReadTest {
 
     @Test
     void subscriptionsToStreams_catchUpToTheLastVersion() throws IOException {
-        for (String from : List.of("0", "3", "TIME 1001", "LATEST")) {
+        for (String from : List.of("0", "3", "TIME 1970-01-01T00:00:01.001Z", "LATEST")) {
             for (String stream : STREAMS) {
                 String id = call("ESUB %s FROM %s WITH CAUGHTUP".formatted(stream, from)).text();
                 List<RespReply> events = new ArrayList<>();
@@ -249,7 +253,9 @@ class ExpiredEventReadTest {
 
     @Test
     void partitionSubscription_receivesTrimTombstones_butNoEraseTombstones() throws IOException {
-        call("EPSUB * FROM TIME 1001 WITH CAUGHTUP NAMES 3 Named StreamTrimmed StreamErased");
+        call(
+                "EPSUB * FROM TIME 1970-01-01T00:00:01.001Z WITH CAUGHTUP NAMES 3 Named"
+                        + " StreamTrimmed StreamErased");
         List<RespReply> events = new ArrayList<>();
 
         assertThat(catchUp(events).elements().getLast().number()).isGreaterThan(LONG + 20);

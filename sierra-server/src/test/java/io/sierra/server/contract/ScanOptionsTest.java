@@ -109,7 +109,11 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
     }
 
     @ParameterizedTest
-    @CsvSource({"+ 2 COUNT 0 NAMES 1 E", "- + FROMTIME 1004 COUNT 0", "0 5 COUNT 0 TOTIME 5"})
+    @CsvSource({
+        "+ 2 COUNT 0 NAMES 1 E",
+        "- + FROMTIME 1970-01-01T00:00:01.004Z COUNT 0",
+        "0 5 COUNT 0 TOTIME 1970-01-01T00:00:00.005Z"
+    })
     void filteredScan_withCountZero_isRejected(String rest) throws IOException {
         RespReply ofPoll = call("EREAD COUNT 0 STREAMS s 0");
 
@@ -121,13 +125,13 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
     /** The client supplies the timestamps, and they are out of order. */
     @ParameterizedTest
     @CsvSource({
-        "- + FROMTIME 1002 TOTIME 1005, 9 6 2, null",
-        "+ - FROMTIME 1002 TOTIME 1005, 2 6 9, null",
-        "- + FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1005 COUNT 2, 9 6, 3",
-        "+ - FROMTIME 1002 TOTIME 1005 COUNT 1, 2, 4",
-        "4 - FROMTIME 1002 TOTIME 1005 COUNT 9, 6 9, null",
-        "3 + FROMTIME 1002 TOTIME 1005, 2, null",
-        "- + TOTIME 1001, 0, null",
+        "- + FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z, 9 6 2, null",
+        "+ - FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z, 2 6 9, null",
+        "- + FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z COUNT 2, 9 6, 3",
+        "+ - FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z COUNT 1, 2, 4",
+        "4 - FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z COUNT 9, 6 9, null",
+        "3 + FROMTIME 1970-01-01T00:00:01.002Z TOTIME 1970-01-01T00:00:01.005Z, 2, null",
+        "- + TOTIME 1970-01-01T00:00:01.001Z, 0, null",
         "- + FROMTIME 2026-12-21, , null"
     })
     void timeRange_filtersEvents(String rest, String payloads, String next) throws IOException {

@@ -100,15 +100,15 @@ class SubscriptionsTest {
         readMessages(client, 0, 1, 3);
 
         String partition = StreamId.of("s").defaultPartitionKey().toString();
-        subscribe(other, 1, "EPSUB", partition, "FROM", "TIME", "3001");
+        subscribe(other, 1, "EPSUB", partition, "FROM", "TIME", "1970-01-01T00:00:03.001Z");
         readMessages(other, 0, 3, 1);
     }
 
     @Test
     void fromTime_afterAllEvents_startsAtTheNextAppend() throws IOException {
         appendAt(client, "s", 1000, 2000);
-        subscribe(client, 1, "ESUB", "s", "FROM", "TIME", "2001");
-        subscribe(client, 2, "EPSUB", "*", "FROM", "TIME", "2001");
+        subscribe(client, 1, "ESUB", "s", "FROM", "TIME", "1970-01-01T00:00:02.001Z");
+        subscribe(client, 2, "EPSUB", "*", "FROM", "TIME", "1970-01-01T00:00:02.001Z");
         appendAt(other, "s", 3000);
 
         assertThat(number(VERSION, client.readFrame())).isEqualTo(2);

@@ -132,13 +132,15 @@ final class ImportFormatTest {
                         "{'stream':'s','name':'N'}",
                         "--map=payload=dta",
                         "--skip-bad"),
-                List.of("a date without separators; write", "stream,name,timestamp\ns,N,20240506"),
-                List.of("a date without separators", "stream,name,timestamp\ns,N,202405060708"),
-                List.of("a date without separators", "stream,name,timestamp\ns,N,20240506070809"),
-                List.of("a date without separators", "stream,name,timestamp\ns,N,6052024"),
-                List.of("a date without separators", "stream,name,timestamp\ns,N,240506"),
-                List.of("--timestamps ms", "stream,name,timestamp\ns,N,45418"),
-                List.of("day number", "stream;name;timestamp\ns;N;45418,25"),
+                List.of(
+                        "gives no year from 1980 to 2299; write",
+                        "stream,name,timestamp\ns,N,20240506"),
+                List.of("gives no year", "stream,name,timestamp\ns,N,202405060708"),
+                List.of("gives no year", "stream,name,timestamp\ns,N,20240506070809"),
+                List.of("gives no year", "stream,name,timestamp\ns,N,6052024"),
+                List.of("gives no year", "stream,name,timestamp\ns,N,240506"),
+                List.of("gives no year", "stream,name,timestamp\ns,N,45418"),
+                List.of("not 45418,25", "stream;name;timestamp\ns;N;45418,25"),
                 List.of(
                         "the day or the month",
                         "stream,name,timestamp\ns,N,01/02/2024\ns,N,02/02/2024"),
@@ -264,7 +266,7 @@ final class ImportFormatTest {
     void yearsAndCompactDatesWithTimes_areRejected() throws IOException {
         for (String date : List.of("310120241405", "123120241405", "31012024140500", "2024")) {
             assertThat(check(List.of("stream,name,timestamp\ns,N," + date)).err())
-                    .contains("a date without separators");
+                    .contains("gives no year");
         }
     }
 
@@ -341,13 +343,15 @@ final class ImportFormatTest {
     }
 
     @Test
-    void dumpOfAnOlderRelease_keepsTextThatLooksLikeBytea() throws IOException {
+    void dumpOfAnOlderRelease_needsAnOptionForTextThatLooksLikeBytea() throws IOException {
         List<EventLine> events = new ArrayList<>();
         String line =
                 "{'stream':'s','name':'N','payload':'\\\\x7b7d','event_id':'%1$s','partition_key':'%1$s'}"
                         .formatted(new UUID(0, 1));
 
-        assertThat(validate(List.of(line), Long.MAX_VALUE, events)).doesNotContain("line 1");
+        assertThat(check(List.of(line)).err()).contains("--bytea keep");
+        assertThat(validate(List.of(line, "--bytea=keep"), Long.MAX_VALUE, events))
+                .doesNotContain("line 1");
         assertThat(events.getFirst().payload()).asString(UTF_8).isEqualTo("\\x7b7d");
     }
 

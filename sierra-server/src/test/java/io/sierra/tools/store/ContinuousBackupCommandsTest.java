@@ -128,7 +128,9 @@ final class ContinuousBackupCommandsTest {
         "backup target --address 127.0.0.1:1 --follow --keep-days never, or forever",
         "backup target --address 127.0.0.1:1 --follow, --follow requires --keep-days",
         "backup target --address 127.0.0.1:1 --follow --interval NaN, must be from",
-        "restore target --dir data --to-time 2027-01-05T09:41, must be a time with a zone"
+        "restore target --dir data --to-time 2027-01-05T09:41, must be a time with a zone",
+        "restore target --dir data --to-time 1700000000, write 2023-11-14T22:13:20Z",
+        "restore target --dir data --to-time 20270105, gives no year from 1980"
     })
     void invalidArgument_isExplained_andCreatesNothing(String line, String message) {
         CommandLineResult result = run(line);

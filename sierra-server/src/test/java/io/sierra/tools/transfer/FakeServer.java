@@ -6,6 +6,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.config.HostAndPort;
+import io.sierra.server.text.TimeParser;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -175,7 +176,7 @@ final class FakeServer implements AutoCloseable {
                         stream,
                         version,
                         name,
-                        Long.parseLong(string(options, "TIMESTAMP", "77")),
+                        TimeParser.millisOf(string(options, "TIMESTAMP", "77")),
                         options.getOrDefault("PAYLOAD", new byte[0]),
                         options.getOrDefault("METADATA", new byte[0]));
         for (StoredEvent stored : events) {

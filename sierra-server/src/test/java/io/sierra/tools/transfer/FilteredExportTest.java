@@ -123,8 +123,10 @@ final class FilteredExportTest {
                         "--name=$erased",
                         "--name=StreamErased",
                         "--name=Added --prefix=order-1",
-                        "--events-only --from-time=3 --to-time=8",
-                        "--events-only --stream=order-1 --name=Added --to-time=8")) {
+                        "--events-only --from-time=1970-01-01T00:00:00.003Z"
+                                + " --to-time=1970-01-01T00:00:00.008Z",
+                        "--events-only --stream=order-1 --name=Added"
+                                + " --to-time=1970-01-01T00:00:00.008Z")) {
             List<String> filteredByServer = export(options);
 
             assertThat(exportWithoutServerFilters(options).exitCode()).isZero();
@@ -147,15 +149,18 @@ final class FilteredExportTest {
         Files.move(archiveFirstSegment(), directory.resolve("unmounted"));
         start();
 
-        assertThat(exportWithoutServerFilters("--events-only --from-time=100").err())
+        assertThat(
+                        exportWithoutServerFilters(
+                                        "--events-only --from-time=1970-01-01T00:00:00.100Z")
+                                .err())
                 .contains("READERR");
         for (String options :
                 List.of(
-                        "--events-only --from-time=100",
-                        "--events-only --from-time=100 --partition=0",
-                        "--events-only --from-time=100 --stream=a",
+                        "--events-only --from-time=1970-01-01T00:00:00.100Z",
+                        "--events-only --from-time=1970-01-01T00:00:00.100Z --partition=0",
+                        "--events-only --from-time=1970-01-01T00:00:00.100Z --stream=a",
                         "--events-only --from-time=1970-02-01 --to-time=1970-02-02",
-                        "--contains=recent --from-time=100")) {
+                        "--contains=recent --from-time=1970-01-01T00:00:00.100Z")) {
             assertThat(export(options)).as(options).singleElement().asString().contains("Recent");
         }
     }

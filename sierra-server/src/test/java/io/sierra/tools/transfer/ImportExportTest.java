@@ -566,8 +566,8 @@ final class ImportExportTest {
     void export_lineFormat_matchesDocumentation() throws Exception {
         importFile(
                 write(
-                        "{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":5,\"payload\":{\"a\":1.0},"
-                                + "\"event_id\":\"00000000-0000-0000-0000-000000000001\"}"));
+                        "{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":1700000000005,\"payload\":{\"a\":1.0},"
+                            + "\"event_id\":\"00000000-0000-0000-0000-000000000001\"}"));
         Path file = directory.resolve("out.jsonl");
 
         export("-o", file.toString());
@@ -575,10 +575,7 @@ final class ImportExportTest {
         FakeServer.StoredEvent event = server.events().getFirst();
         assertThat(Files.readString(file))
                 .isEqualTo(
-                        ("{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":5,\"payload\":{\"a\":1.0},"
-                                        + "\"event_id\":\"00000000-0000-0000-0000-000000000001\","
-                                        + "\"partition_key\":\"%s\",\"stream_version\":0,"
-                                        + "\"partition_id\":%d,\"partition_sequence\":0}\n")
+                        ("{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":1700000000005,\"payload\":{\"a\":1.0},\"event_id\":\"00000000-0000-0000-0000-000000000001\",\"partition_key\":\"%s\",\"stream_version\":0,\"partition_id\":%d,\"partition_sequence\":0}\n")
                                 .formatted(event.key(), event.partition()));
     }
 
@@ -639,7 +636,7 @@ final class ImportExportTest {
                         "\"\\u0000\\u001f\\ud83d\\ude00\"",
                         "\"\"")) {
             lines.add(
-                    "{\"stream\":\"odd\",\"name\":\"é\",\"timestamp\":1,\"payload\":%s,"
+                    "{\"stream\":\"odd\",\"name\":\"é\",\"timestamp\":1700000000001,\"payload\":%s,"
                                     .formatted(data)
                             + "\"metadata\":%s}".formatted(data));
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -118,21 +119,27 @@ final class ImportPartitionKeyTest {
     void erasureInMergedStreamsOfAnOlderStore_sparesTheOtherStream() throws IOException {
         String stream = "{merged}";
         UUID oldKey = PartitionKeyRule.NAME.keyOf(StreamId.of(stream)).toUuid();
-        String fields =
-                "'partition_id':%d,'partition_sequence':%d,'stream_version':%2$d,'payload':'%s'";
+        String payload = "'payload':'%s',";
+        String key = "'partition_key':'%s',".formatted(Tombstone.keyOf(2));
         Path file =
                 write(
-                        line(stream, oldKey, fields.formatted(1, 0, "a")),
-                        line(stream, oldKey, fields.formatted(1, 1, "b")),
-                        line(stream, keyOf(stream), fields.formatted(2, 1, "x")),
-                        line(stream, keyOf(stream), fields.formatted(2, 2, "y")),
-                        erasure(stream, 0).replace("'name'", "'partition_id':2,'name'"),
-                        erasure(stream, 1).replace("'name'", "'partition_id':2,'name'"));
+                        line(stream, oldKey, payload.formatted("a") + position(1, 0)),
+                        line(stream, oldKey, payload.formatted("b") + position(1, 1)),
+                        line(stream, keyOf(stream), payload.formatted("x") + position(2, 1)),
+                        line(stream, keyOf(stream), payload.formatted("y") + position(2, 2)),
+                        erasure(stream, 0).replace("'name'", key + position(2, 3) + ",'name'"),
+                        erasure(stream, 1).replace("'name'", key + position(2, 4) + ",'name'"));
 
         CommandLineResult run = server.importFrom(file, "--erase");
 
         assertThat(read(stream, keyOf(stream), "payload")).containsExactly("a", "b", "", "y");
         assertThat(run.exitCode()).as(run.err()).isZero();
+    }
+
+    /** Returns the fields that mark a line as exported, apart from the key. */
+    private static String position(int partition, int sequence) {
+        return "'partition_id':%d,'partition_sequence':%d,'stream_version':%2$d,'event_id':'%s'"
+                .formatted(partition, sequence, new UUID(partition, sequence));
     }
 
     @Test

@@ -178,11 +178,12 @@ final class PartialImportTest {
         String position =
                 word.length() == 1
                         ? ""
-                        : ",'stream_version':%c,'partition_sequence':%1$c,'event_id':'%s'"
+                        : ",'stream_version':%c,'partition_id':0,'partition_sequence':%1$c,'event_id':'%s','partition_key':'%s'"
                                 .formatted(
                                         word.charAt(0),
                                         UUID.nameUUIDFromBytes(
-                                                word.getBytes(StandardCharsets.UTF_8)));
+                                                word.getBytes(StandardCharsets.UTF_8)),
+                                        PartitionKeyRule.TAG.keyOf(StreamId.of("s")));
         return "{'stream':'s','name':'N','payload':'%c'%s}%n"
                 .formatted(word.charAt(word.length() - 1), position);
     }

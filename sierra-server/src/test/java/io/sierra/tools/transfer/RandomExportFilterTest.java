@@ -10,6 +10,7 @@ import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -129,8 +130,8 @@ final class RandomExportFilterTest {
             int to = random.nextInt(50, 100);
             filters.put("--prefix=" + stream, "stream LIKE '" + stream + "%'");
             filters.put("--name=" + name, "name = '" + name + "'");
-            filters.put("--from-time=" + from, "timestamp >= " + from);
-            filters.put("--to-time=" + to, "timestamp < " + to);
+            filters.put("--from-time=" + Instant.ofEpochMilli(from), "timestamp >= " + from);
+            filters.put("--to-time=" + Instant.ofEpochMilli(to), "timestamp < " + to);
             filters.put("--events-only", OF_APPLICATION);
             filters.put(
                     "--contains=" + text, "payload ILIKE '%" + text + "%' AND " + OF_APPLICATION);

@@ -301,7 +301,7 @@ final class VersionedImportTest {
         assertThat(
                         server.exportTo(
                                 directory.resolve("all.jsonl"),
-                                "--from-time=10000",
+                                "--from-time=1970-01-01T00:00:10Z",
                                 "--prefix=none"))
                 .exists();
     }

@@ -3,6 +3,7 @@ package io.sierra.tools.format;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.sierra.server.text.ByteSearch;
+import io.sierra.server.text.Utf8;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,34 +15,64 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/** A byte buffer that grows in blocks, so that a long line is never copied by a resize. */
+/**
+ * A byte buffer that grows in blocks, so that a long line is never copied by a resize. Only the
+ * first block starts small, so a typical line is a single array of about its own size.
+ */
 public final class ChunkedBuffer extends OutputStream {
-    private static final int BLOCK_BYTES = 512;
+    private static final int BLOCK_BYTES = 1 << 13;
+    private static final byte[] NO_BYTES = new byte[0];
 
-    private final List<byte[]> blocks = new ArrayList<>();
+    private byte[] first = NO_BYTES;
+    private final List<byte[]> later = new ArrayList<>();
     private int lengthBytes;
 
     @Override
     public void write(int value) {
-        write(new byte[] {(byte) value}, 0, 1);
+        blockWithSpace(1)[lengthBytes % BLOCK_BYTES] = (byte) value;
+        lengthBytes++;
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
         int end = offset + length;
         for (int next = offset; next < end; ) {
-            if (lengthBytes == blocks.size() * BLOCK_BYTES) {
-                blocks.add(new byte[BLOCK_BYTES]);
-            }
             int start = lengthBytes % BLOCK_BYTES;
             int count = Math.min(end - next, BLOCK_BYTES - start);
-            System.arraycopy(bytes, next, blocks.getLast(), start, count);
+            System.arraycopy(bytes, next, blockWithSpace(count), start, count);
             next += count;
             lengthBytes += count;
         }
+    }
+
+    /** Returns the block for the next {@code count} bytes, which must not cross a block's end. */
+    private byte[] blockWithSpace(int count) {
+        int index = lengthBytes / BLOCK_BYTES;
+        if (index == 0 && lengthBytes + count > first.length) {
+            first =
+                    Arrays.copyOf(
+                            first, Math.clamp(2L * first.length, lengthBytes + count, BLOCK_BYTES));
+        } else if (index > later.size()) {
+            later.add(new byte[BLOCK_BYTES]);
+        }
+        return block(index);
+    }
+
+    private byte[] block(int index) {
+        return index == 0 ? first : later.get(index - 1);
+    }
+
+    private int blockCount() {
+        return later.size() + 1;
+    }
+
+    /** Returns true if the contents are so short that copies of them do not matter. */
+    boolean isShort() {
+        return later.isEmpty();
     }
 
     public int lengthBytes() {
@@ -49,7 +80,7 @@ public final class ChunkedBuffer extends OutputStream {
     }
 
     byte at(int index) {
-        return blocks.get(index / BLOCK_BYTES)[index % BLOCK_BYTES];
+        return block(index / BLOCK_BYTES)[index % BLOCK_BYTES];
     }
 
     void removeLast(char expected) {
@@ -64,29 +95,29 @@ public final class ChunkedBuffer extends OutputStream {
         for (int next = start; next < end; ) {
             int offset = next % BLOCK_BYTES;
             int count = Math.min(end - next, BLOCK_BYTES - offset);
-            System.arraycopy(blocks.get(next / BLOCK_BYTES), offset, copy, next - start, count);
+            System.arraycopy(block(next / BLOCK_BYTES), offset, copy, next - start, count);
             next += count;
         }
         return copy;
     }
 
     InputStream stream() {
-        List<InputStream> streams = new ArrayList<>(blocks.size());
-        for (int i = 0; i < blocks.size(); i++) {
-            streams.add(new ByteArrayInputStream(blocks.get(i), 0, lengthOf(i)));
+        List<InputStream> streams = new ArrayList<>(blockCount());
+        for (int i = 0; i < blockCount(); i++) {
+            streams.add(new ByteArrayInputStream(block(i), 0, lengthOf(i)));
         }
         return new SequenceInputStream(Collections.enumeration(streams));
     }
 
     JsonParser parser(JsonFactory factory) throws IOException {
-        return blocks.size() == 1
-                ? factory.createParser(blocks.getFirst(), 0, lengthBytes)
+        return isShort()
+                ? factory.createParser(first, 0, lengthBytes)
                 : factory.createParser(stream());
     }
 
     public void addTo(MessageDigest digest) {
-        for (int i = 0; i < blocks.size(); i++) {
-            digest.update(blocks.get(i), 0, lengthOf(i));
+        for (int i = 0; i < blockCount(); i++) {
+            digest.update(block(i), 0, lengthOf(i));
         }
     }
 
@@ -117,8 +148,8 @@ public final class ChunkedBuffer extends OutputStream {
 
     private int firstBackslash() {
         int index = 0;
-        for (int i = 0; i < blocks.size() && index == i * BLOCK_BYTES; i++) {
-            index += ByteSearch.indexOf('\\', blocks.get(i), 0, lengthOf(i));
+        for (int i = 0; i < blockCount() && index == i * BLOCK_BYTES; i++) {
+            index += ByteSearch.indexOf('\\', block(i), 0, lengthOf(i));
         }
         return index;
     }
@@ -133,12 +164,12 @@ public final class ChunkedBuffer extends OutputStream {
     }
 
     boolean isUtf8() {
-        return isAscii() || isDecodable();
+        return isShort() ? Utf8.isValid(first, lengthBytes) : isAscii() || isDecodable();
     }
 
     private boolean isAscii() {
-        for (int i = 0; i < blocks.size(); i++) {
-            if (ByteSearch.nonAscii(blocks.get(i), 0, lengthOf(i)) < lengthOf(i)) {
+        for (int i = 0; i < blockCount(); i++) {
+            if (ByteSearch.nonAscii(block(i), 0, lengthOf(i)) < lengthOf(i)) {
                 return false;
             }
         }

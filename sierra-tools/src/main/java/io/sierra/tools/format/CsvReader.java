@@ -3,20 +3,16 @@ package io.sierra.tools.format;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.dataformat.csv.CsvSchema;
 import io.sierra.tools.CommandFailedException;
-import io.sierra.tools.JsonPayloads;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.OutputStreamWriter;
 import java.io.Reader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +27,7 @@ public final class CsvReader implements RecordReader {
 
     private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
     private static final String ESCAPED_OBJECT = "\"{\\\"";
-    private static final Set<String> NULLS = Set.of("", "NULL", "\\N");
+    private static final Pattern UNDERLINE = Pattern.compile("[-=_+: ]*");
     private static final Pattern BACKSLASH = Pattern.compile("\\\\[\\\\nrt0\"]");
 
     private final CsvRowParser parser;
@@ -48,6 +44,10 @@ public final class CsvReader implements RecordReader {
     private final String headerHint;
     private List<String> header = List.of();
     private List<String> columns = List.of();
+
+    /** Null until the header has been read. */
+    private @Nullable CsvRecordWriter records;
+
     private boolean hasRows;
     private long lineNumber;
     private long nextLineNumber = 1;
@@ -182,20 +182,24 @@ public final class CsvReader implements RecordReader {
             }
             return null;
         }
-        ChunkedBuffer record = new ChunkedBuffer();
         boolean namesSeparator = lineNumber == 1 && row.contains("sep="); // Excel
-        if (namesSeparator || row.stream().allMatch(String::isBlank)) {
-            return record;
+        if (namesSeparator || isBlank(row)) {
+            return new ChunkedBuffer();
         }
-        if (header.isEmpty()) {
+        if (records == null) {
             header = row;
             columns = row.stream().map(CsvReader::columnOf).toList();
-            return record;
+            records = new CsvRecordWriter(row.stream().map(CsvHeader::columnOf).toList());
+            return new ChunkedBuffer();
         }
         if (repeatsHeader(row)) {
-            return record;
+            return new ChunkedBuffer();
         }
         hasRows = true;
+        if (isUnderline(row)) {
+            throw new BadLineException(
+                    "the line has only dashes, like the underline of a header; remove the line");
+        }
         if (row.size() != header.size()) {
             throw new BadLineException(
                     "the row has %d values, but the header has the columns %s%s"
@@ -205,22 +209,31 @@ public final class CsvReader implements RecordReader {
                                     headerHint));
         }
         isAmbiguous |= isDetected && row.contains("\\N");
-        if (isAmbiguous && !hasEscapes && row.stream().anyMatch(BACKSLASH.asPredicate())) {
+        if (isAmbiguous && !hasEscapes && row.stream().anyMatch(CsvReader::mayHaveEscape)) {
             throw new BadLineException(
                     "a backslash may be an escape, as MySQL and the text format of \\copy write it;"
                             + " specify --format mysql, or --format csv to keep backslashes");
         }
-        try (JsonGenerator json =
-                JsonPayloads.FACTORY.createGenerator(new OutputStreamWriter(record, ISO_8859_1))) {
-            json.writeStartObject();
-            for (int i = 0; i < row.size(); i++) {
-                json.writeStringField(
-                        CsvHeader.columnOf(header.get(i)),
-                        NULLS.contains(row.get(i)) ? null : row.get(i));
-            }
-            json.writeEndObject();
+        return records.recordOf(row);
+    }
+
+    private static boolean isBlank(List<String> row) {
+        return row.isEmpty()
+                || (row.getFirst().isBlank() && row.stream().allMatch(String::isBlank));
+    }
+
+    /** Also recognizes the lines of psql and of Markdown: {@code ---+---} and {@code |:--|--:|}. */
+    private static boolean isUnderline(List<String> row) {
+        String first = row.getFirst();
+        if (!first.isEmpty() && Character.isLetterOrDigit(first.charAt(0))) {
+            return false;
         }
-        return record;
+        return row.stream().allMatch(UNDERLINE.asMatchPredicate())
+                && row.stream().anyMatch(cell -> cell.strip().length() > 1);
+    }
+
+    private static boolean mayHaveEscape(String cell) {
+        return cell.indexOf('\\') >= 0 && BACKSLASH.matcher(cell).find();
     }
 
     /** Returns true for the header of a concatenated file. Throws if its order differs. */
@@ -254,7 +267,9 @@ public final class CsvReader implements RecordReader {
             }
             List<String> row = new ArrayList<>();
             for (String value = parser.nextCell(); value != null; value = parser.nextCell()) {
-                nextLineNumber += value.chars().filter(next -> next % ESCAPED == '\n').count();
+                if (value.indexOf('\n') >= 0 || value.indexOf(ESCAPED + '\n') >= 0) {
+                    nextLineNumber += value.chars().filter(next -> next % ESCAPED == '\n').count();
+                }
                 row.add(hasEscapes ? unescaped(value) : value);
             }
             return row;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the dates of one import file from common local formats to ISO 8601. It infers whether
- * the day or the month comes first, and applies that order to the whole file.
+ * the day or the month comes first, and applies that order to the whole file. Thread-safe.
  */
 public final class DateNormalizer {
     private static final String REST = "(?<rest>[Tt\\h,:].*)?";
@@ -41,20 +41,18 @@ public final class DateNormalizer {
     private boolean isDayFirst;
     private boolean dependsOnOrder;
 
+    /** The search must parse on the calling thread, because other threads wait for its result. */
     public DateNormalizer(Runnable search) {
         this.search = search;
     }
 
     /** Returns true if a date had day and month as numbers before the year. */
-    public boolean dependsOnOrder() {
+    public synchronized boolean dependsOnOrder() {
         return dependsOnOrder;
     }
 
     /** Returns the text unchanged if it has none of the known forms. */
     String toIso(String text) throws BadLineException {
-        if (text.chars().allMatch(Character::isDigit)) {
-            return text;
-        }
         Matcher date = YEAR_LAST.matcher(text);
         if (date.matches()) {
             int first = Integer.parseInt(date.group(1));
@@ -86,7 +84,8 @@ public final class DateNormalizer {
                                 .replace("_", "[-/.,\\h]"));
     }
 
-    private boolean isDayFirst(int first, int second, String text) throws BadLineException {
+    private synchronized boolean isDayFirst(int first, int second, String text)
+            throws BadLineException {
         dependsOnOrder = true;
         boolean isValid = Math.min(first, second) <= MONTHS && Math.max(first, second) <= 31;
         if (first == second || !isValid) {

@@ -10,47 +10,42 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.sierra.protocol.argument.TimestampUnit;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.id.TextExcerpt;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.tools.JsonPayloads;
+import io.sierra.tools.format.ImportParsingOptions.Column;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.HexFormat;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Parses one line of JSON into an event. The JSON of {@code payload} and {@code metadata} is stored
  * verbatim, except that a string is stored as its contents and null as no bytes. Binary data uses
- * {@code payload_base64} and {@code metadata_base64}.
+ * {@code payload_base64} and {@code metadata_base64}. Several threads may read lines at a time.
  */
 public final class EventLineReader {
     /** The field that holds the original name of an erased event. */
     public static final String ERASED = "erased";
-
-    private static final Pattern BYTEA = Pattern.compile("\\\\{1,2}x\\p{XDigit}*");
-    private static final Pattern VERSION = Pattern.compile("\\s*(\\d{1,18})(\\.0*)?\\s*");
 
     public static final String COPY_HINT =
             "the text format of PostgreSQL's \\copy doubles each backslash; export with FORMAT csv,"
                     + " or with psql -At";
 
     /** The fields that only a deadline's line has. */
-    private static final Set<String> DEADLINE_FIELDS = Set.of("deadline", "due", "after_event_id");
+    private static final Set<ImportField> DEADLINE_FIELDS =
+            EnumSet.of(ImportField.DEADLINE, ImportField.DUE, ImportField.AFTER_EVENT_ID);
 
     /** A string may take a quarter of the heap, at two bytes per character before encoding. */
     private static final int MAX_STRING_LENGTH =
@@ -74,6 +69,9 @@ public final class EventLineReader {
                     Base64Variant.PaddingReadBehaviour.PADDING_ALLOWED);
 
     private static final int MAX_NAME_BYTES = 255;
+    private static final int MAX_PARTITION_ID = 0xFFFF;
+    private static final int MAX_DASH_LENGTH = 8;
+    private static final int USUAL_COLUMNS = 12;
     private static final byte[] NO_BYTES = new byte[0];
 
     private final ChunkedBuffer line;
@@ -82,16 +80,20 @@ public final class EventLineReader {
     private final ServerReplyFieldMapping reply;
     private final Consumer<String> notes;
     private final Consumer<String> onField;
-    private final List<String> columns = new ArrayList<>();
-    private final List<String> unknown = new ArrayList<>();
-    private final Set<String> seen = new HashSet<>();
+    private final List<Column> columns = new ArrayList<>(USUAL_COLUMNS);
+    private final List<Column> unknown = new ArrayList<>();
+    private final Set<ImportField> seen = EnumSet.noneOf(ImportField.class);
 
     private @Nullable String stream;
     private @Nullable String name;
     private @Nullable UUID eventId;
     private @Nullable UUID partitionKey;
     private @Nullable UUID afterEventId;
-    private @Nullable String timestamp;
+
+    /** The timestamp if it is a whole number, or else -1. */
+    private long timestampNumber = -1;
+
+    private @Nullable String timestampText;
     private byte[] payload = NO_BYTES;
     private byte[] metadata = NO_BYTES;
     private long streamVersion = -1;
@@ -114,8 +116,8 @@ public final class EventLineReader {
     }
 
     /**
-     * Parses a line. Reports to {@code notes} what may not be read as intended, and to {@code
-     * onField} each field that the line has.
+     * Parses a line. Reports to {@code notes} the columns that {@code --map} excludes, and to
+     * {@code onField} each field that the line has.
      */
     public static EventLine read(
             ChunkedBuffer line,
@@ -157,23 +159,27 @@ public final class EventLineReader {
 
     /** Reads the line again, because a reply's last fields determine the meaning of the others. */
     private EventLine readAsReply() throws IOException, BadLineException {
-        Map<String, String> aliases = ServerReplyFieldMapping.aliasesIn(columns, syntax);
+        List<String> names = columnNames();
+        Map<String, String> aliases = ServerReplyFieldMapping.aliasesIn(names, syntax);
         if (aliases.isEmpty()) {
             return event();
         }
-        try (JsonParser encodings = line.parser(FACTORY);
-                JsonParser fields = line.parser(FACTORY)) {
+        ServerReplyFieldMapping mapping = new ServerReplyFieldMapping(aliases, Map.of());
+        if (ServerReplyFieldMapping.hasEncodings(names)) {
+            try (JsonParser encodings = line.parser(FACTORY)) {
+                mapping = ServerReplyFieldMapping.read(aliases, encodings);
+            }
+        }
+        try (JsonParser fields = line.parser(FACTORY)) {
             EventLineReader reader =
-                    new EventLineReader(
-                            line,
-                            fields,
-                            syntax,
-                            ServerReplyFieldMapping.read(aliases, encodings),
-                            notes,
-                            onField);
+                    new EventLineReader(line, fields, syntax, mapping, notes, onField);
             reader.readFields();
             return reader.event();
         }
+    }
+
+    private List<String> columnNames() {
+        return columns.stream().map(Column::name).toList();
     }
 
     private void readFields() throws IOException, BadLineException {
@@ -185,17 +191,21 @@ public final class EventLineReader {
                                     : ""));
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
-            String column = parser.currentName();
+            Column column = syntax.column(parser.currentName());
             columns.add(column);
-            String field = reply.aliases().getOrDefault(column, syntax.fieldOf(column));
-            onField.accept(field);
-            if (!field.isEmpty() && !seen.add(field.replace("_base64", ""))) {
-                throw new BadLineException(field + " is given twice");
+            ImportField field = reply.fieldOf(column);
+            if (field != ImportField.UNKNOWN) {
+                onField.accept(field.toString());
+                if (!seen.add(field.target())) {
+                    throw new BadLineException(field + " is given twice");
+                }
             }
-            parser.nextToken();
             // A table has null where a line would omit the field.
-            if (!syntax.isTable() || !parser.hasToken(JsonToken.VALUE_NULL) || isVerbatim(field)) {
-                readField(field);
+            boolean isNull = parser.nextToken() == JsonToken.VALUE_NULL;
+            if (column.isIgnored() || (isNull && syntax.isTable() && !isVerbatim(field))) {
+                parser.skipChildren();
+            } else {
+                readField(column, field);
             }
         }
         if (parser.nextToken() != null) {
@@ -209,30 +219,30 @@ public final class EventLineReader {
         }
     }
 
-    private void readField(String field) throws IOException, BadLineException {
+    private void readField(Column column, ImportField field) throws IOException, BadLineException {
+        if (syntax.isCsv()
+                && !syntax.isLiteral()
+                && field != ImportField.UNKNOWN
+                && parser.getTextLength() <= MAX_DASH_LENGTH) {
+            ForeignValues.rejectDash(field, parser.getText());
+        }
         switch (field) {
-            case "stream" ->
-                    stream =
-                            parser.hasToken(JsonToken.VALUE_NUMBER_INT)
-                                            && !syntax.fields().isEmpty()
-                                    ? parser.getText()
-                                    : string(field);
-            case "name", "deadline" -> name = string(field);
-            case "event_id" -> eventId = uuid(field);
-            case "partition_key" -> partitionKey = uuid(field);
-            case "after_event_id" -> afterEventId = uuid(field);
-            case "timestamp", "due" -> timestamp = timestampText();
-            case "payload" -> payload = data(field);
-            case "metadata" -> metadata = data(field);
-            case "payload_base64" -> payload = base64(field);
-            case "metadata_base64" -> metadata = base64(field);
-            case "stream_version" -> streamVersion = readVersion();
-            case "partition_id" -> partitionId = readPosition(partitionId);
-            case "partition_sequence" -> partitionSequence = readPosition(partitionSequence);
-            case ERASED -> parser.skipChildren();
-            default -> {
-                if (!reply.ignores(parser.currentName())) {
-                    unknown.add(parser.currentName());
+            case STREAM -> stream = readStream();
+            case NAME, DEADLINE -> name = string(field);
+            case EVENT_ID -> eventId = uuid(field);
+            case PARTITION_KEY -> partitionKey = uuid(field);
+            case AFTER_EVENT_ID -> afterEventId = uuid(field);
+            case TIMESTAMP, DUE -> readTimestamp();
+            case PAYLOAD -> payload = data(field);
+            case METADATA -> metadata = data(field);
+            case PAYLOAD_BASE64 -> payload = base64(field);
+            case METADATA_BASE64 -> metadata = base64(field);
+            case STREAM_VERSION -> streamVersion = readVersion();
+            case PARTITION_ID -> partitionId = readPosition();
+            case PARTITION_SEQUENCE -> partitionSequence = readPosition();
+            case ERASED, UNKNOWN -> {
+                if (!reply.ignores(column.name())) {
+                    unknown.add(column);
                 }
                 parser.skipChildren();
             }
@@ -240,28 +250,25 @@ public final class EventLineReader {
     }
 
     private EventLine event() throws IOException, BadLineException {
-        if (!Collections.disjoint(seen, DEADLINE_FIELDS)
-                && (!seen.containsAll(DEADLINE_FIELDS)
-                        || eventId == null
-                        || seen.contains("name")
-                        || seen.contains("timestamp"))) {
-            throw new BadLineException(
-                    "a deadline needs the fields deadline, due, event_id and after_event_id, and"
-                            + " has no name or timestamp");
-        }
+        checkDeadline();
         if (stream == null || name == null) {
-            String field = stream == null ? "stream" : "name";
+            ImportField field = stream == null ? ImportField.STREAM : ImportField.NAME;
             throw new BadLineException(
                     seen.contains(field)
                             ? field + " has no value"
                             : "%s is missing; the columns are %s; select a column with --map %s=COLUMN"
-                                    .formatted(field, columns, field));
+                                    .formatted(field, columnNames(), field));
         }
-        checkColumns();
+        checkUnknownColumns();
         byte[] streamId = JsonPayloads.encode(stream);
         String problem = StreamId.problemWith(streamId);
         if (problem != null) {
             throw new BadLineException(problem);
+        }
+        if (!isExported() && !syntax.isLiteral() && ForeignValues.isRounded(stream)) {
+            throw new BadLineException(
+                    ForeignValues.rounded(ImportField.STREAM, stream)
+                            + ", or pass --literal if that is the whole id");
         }
         if (JsonPayloads.encode(name).length > MAX_NAME_BYTES) {
             throw new BadLineException("name is longer than " + MAX_NAME_BYTES + " bytes");
@@ -273,174 +280,166 @@ public final class EventLineReader {
                 eventId,
                 partitionKey,
                 timestampMillis(),
-                decoded("payload", payload),
-                decoded("metadata", metadata),
+                decoded(ImportField.PAYLOAD, payload),
+                decoded(ImportField.METADATA, metadata),
                 streamVersion,
-                (int) partitionId,
-                partitionSequence,
+                hasPosition() ? (int) partitionId : -1,
+                hasPosition() ? partitionSequence : -1,
                 afterEventId);
     }
 
-    private void checkColumns() throws BadLineException {
-        if (!unknown.isEmpty() && syntax.fields().isEmpty()) {
+    private void checkDeadline() throws BadLineException {
+        boolean isDeadline =
+                seen.contains(ImportField.DEADLINE)
+                        || seen.contains(ImportField.DUE)
+                        || seen.contains(ImportField.AFTER_EVENT_ID);
+        if (isDeadline
+                && (!seen.containsAll(DEADLINE_FIELDS)
+                        || eventId == null
+                        || seen.contains(ImportField.NAME)
+                        || seen.contains(ImportField.TIMESTAMP))) {
             throw new BadLineException(
-                    "unknown field %s; the valid fields are %s; rename the column with --map FIELD=COLUMN, or ignore unknown columns with --map stream=stream"
-                            .formatted(
-                                    unknown.getFirst(),
-                                    String.join(", ", ImportParsingOptions.MAPPABLE)));
+                    "a deadline needs the fields deadline, due, event_id and after_event_id, and"
+                            + " has no name or timestamp");
         }
-        unknown.forEach(column -> notes.accept("the column " + column + " is not imported"));
     }
 
-    /** Decodes PostgreSQL's hexadecimal format of bytea, such as {@code \x7b7d}. */
-    private byte[] decoded(String field, byte[] data) throws BadLineException {
-        if (data.length < 2
+    private void checkUnknownColumns() throws BadLineException {
+        for (Column column : unknown) {
+            if (column.field() == ImportField.ERASED
+                    && (isExported() || Tombstone.ERASED_NAME.equals(name))) {
+                continue;
+            }
+            ImportField resembled = column.resembledField();
+            if (resembled != ImportField.UNKNOWN && !seen.contains(resembled.target())) {
+                throw new BadLineException(
+                        "unknown field %s; to import it as %s, pass --map '%2$s=%1$s'"
+                                .formatted(column.name(), resembled));
+            }
+            if (syntax.fields().isEmpty()) {
+                throw new BadLineException(
+                        "unknown field %s; the valid fields are %s; rename the column with --map FIELD=COLUMN, or ignore unknown columns with --map stream=%s"
+                                .formatted(
+                                        column.name(),
+                                        String.join(", ", ImportParsingOptions.MAPPABLE),
+                                        reply.aliases().containsValue("stream")
+                                                ? "stream_id"
+                                                : "stream"));
+            }
+            notes.accept(column.note());
+        }
+    }
+
+    /** Decodes bytea, unless the line says how its data is encoded. */
+    private byte[] decoded(ImportField field, byte[] data) throws BadLineException {
+        if (data.length == 0
                 || data[0] != '\\'
                 || isExported()
-                || reply.encodings().containsKey(field)
-                || syntax.bytea() == ImportParsingOptions.Bytea.KEEP
-                || columns.stream().map(syntax::fieldOf).noneMatch(field::equals)) {
+                || reply.encodings().containsKey(field.toString())
+                || columns.stream().noneMatch(column -> column.field() == field)) {
             return data;
         }
-        String text = new String(data, StandardCharsets.ISO_8859_1);
-        String digits = text.substring(text.indexOf('x') + 1);
-        if (!BYTEA.matcher(text).matches() || digits.length() % 2 != 0) {
-            return data;
-        }
-        boolean isDoubled = data[1] == '\\';
-        if (syntax.bytea() != null && !isDoubled) {
-            return HexFormat.of().parseHex(digits);
-        }
-        String problem =
-                "%s looks like a bytea value of PostgreSQL: %s; to store the text, add --bytea keep"
-                        .formatted(field, isDoubled ? COPY_HINT : "add --bytea decode");
-        if (syntax.bytea() != null
-                || (!mayBeDumped() && digits.startsWith("7b") && digits.endsWith("7d"))) {
-            throw new BadLineException(problem);
-        }
-        notes.accept(problem);
-        return data;
+        return ForeignValues.bytea(field, data, syntax.bytea());
     }
 
-    /** Returns true if the line has the fields of dump before 0.5.0, which wrote no sequence. */
-    private boolean mayBeDumped() {
-        return !syntax.isTable() && eventId != null && partitionKey != null;
-    }
-
+    /** Returns true if export or dump wrote the line, so that its values are exact. */
     private boolean isExported() {
-        return afterEventId != null
-                || partitionId >= 0
-                || partitionSequence >= 0
-                || seen.contains(ERASED);
+        return hasPosition() || afterEventId != null;
     }
 
-    /** Reads a version, which CSV and many JSON writers give as a string; -1 if there is none. */
-    private long readVersion() throws IOException {
-        if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)
-                && parser.getNumberType() == JsonParser.NumberType.INT
-                && parser.getIntValue() > 0) {
-            return parser.getIntValue();
+    /** Another system may use some of these names, but its numbers mean nothing to this store. */
+    private boolean hasPosition() {
+        return partitionSequence >= 0
+                && partitionId >= 0
+                && partitionId <= MAX_PARTITION_ID
+                && streamVersion >= 0
+                && eventId != null
+                && partitionKey != null;
+    }
+
+    private String readStream() throws IOException, BadLineException {
+        if (parser.hasToken(JsonToken.VALUE_STRING)
+                || parser.hasToken(JsonToken.VALUE_NUMBER_INT)) {
+            return parser.getText();
         }
-        Matcher number = VERSION.matcher(parser.getText());
+        throw new BadLineException(
+                ForeignValues.isRounded(parser.getText())
+                        ? ForeignValues.rounded(ImportField.STREAM, parser.getText())
+                        : "stream must be a string or an integer");
+    }
+
+    /** Returns -1 if the line has no version. */
+    private long readVersion() throws IOException, BadLineException {
+        long version = wholeNumber();
+        return version >= 0 || parser.hasToken(JsonToken.VALUE_NULL)
+                ? version
+                : ForeignValues.version(parser.getText());
+    }
+
+    /** Reads a position field, which is never stored; -1 unless it is as export writes it. */
+    private long readPosition() throws IOException {
+        long position = wholeNumber();
         parser.skipChildren();
-        if (number.matches()) {
-            return Long.parseLong(number.group(1));
-        }
-        if (!parser.hasToken(JsonToken.VALUE_NULL)) {
-            notes.accept(
-                    "some values of stream_version are not whole numbers from 0, so their order is"
-                            + " not checked");
-        }
-        return -1;
+        return position;
     }
 
-    /** Reads a position field written by export; any value but an integer is ignored. */
-    private long readPosition(long fallback) throws IOException {
-        boolean isNumber =
-                parser.hasToken(JsonToken.VALUE_NUMBER_INT)
-                        && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
-        parser.skipChildren();
-        return isNumber ? parser.getLongValue() : fallback;
+    /** Returns the current value if it is a JSON integer from 0 to 2^63 - 1, or else -1. */
+    private long wholeNumber() throws IOException {
+        return parser.hasToken(JsonToken.VALUE_NUMBER_INT)
+                        && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER
+                ? Math.max(-1, parser.getLongValue())
+                : -1;
     }
 
-    private String string(String field) throws IOException, BadLineException {
+    private String string(ImportField field) throws IOException, BadLineException {
         if (!parser.hasToken(JsonToken.VALUE_STRING)) {
             throw new BadLineException(field + " must be a string");
         }
         return parser.getText();
     }
 
-    private UUID uuid(String field) throws IOException, BadLineException {
-        String text = string(field);
-        try {
-            UUID uuid = UUID.fromString(text);
-            // The JDK also accepts UUIDs with shorter groups.
-            if (uuid.toString().equals(text.toLowerCase(Locale.ROOT))) {
-                return uuid;
-            }
-        } catch (IllegalArgumentException _) {
-            // Fall through to the error below.
-        }
-        throw new BadLineException(field + " must be a UUID, not " + text);
+    private UUID uuid(ImportField field) throws IOException, BadLineException {
+        return ForeignValues.uuid(
+                field, parser.currentToken().isNumeric() ? parser.getText() : string(field));
     }
 
-    private String timestampText() throws IOException, BadLineException {
+    private void readTimestamp() throws IOException, BadLineException {
         if (!parser.currentToken().isNumeric() && !parser.hasToken(JsonToken.VALUE_STRING)) {
             throw new BadLineException("timestamp must be a number or a string");
         }
-        return parser.getText().strip();
+        timestampNumber = wholeNumber();
+        if (timestampNumber < 0) {
+            timestampText = parser.getText().strip();
+            timestampNumber = ForeignValues.wholeNumber(timestampText);
+        }
     }
 
     private @Nullable Long timestampMillis() throws BadLineException {
-        if (timestamp == null) {
+        TimestampUnit unit =
+                syntax.unit() == null && isExported() ? TimestampUnit.MILLISECONDS : syntax.unit();
+        if (timestampNumber >= 0) {
+            return TimestampParser.parse(timestampNumber, unit, syntax);
+        }
+        if (timestampText == null) {
             return null;
         }
-        boolean isDumped = streamVersion >= 0 && mayBeDumped();
-        TimestampUnit unit =
-                isExported() || (isDumped && syntax.unit() == null)
-                        ? TimestampUnit.MILLISECONDS
-                        : syntax.unit();
-        if ((unit == null || unit == TimestampUnit.MILLISECONDS)
-                && TimestampParser.isPlainMillis(timestamp)) {
-            return Long.parseLong(timestamp);
+        if (ForeignValues.isRounded(timestampText)) {
+            throw new BadLineException(ForeignValues.rounded(ImportField.TIMESTAMP, timestampText));
         }
-        String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
-        if (unitProblem != null) {
-            throw new BadLineException(
-                    "timestamp " + unitProblem + TimestampParser.hintFor(timestamp));
-        }
-        String iso = syntax.dates().toIso(timestamp);
-        try {
-            return TimestampParser.parse(
-                    iso, unit == null ? TimestampUnit.MILLISECONDS : unit, syntax.zone());
-        } catch (IllegalArgumentException e) {
-            String problem = String.valueOf(e.getMessage());
-            if (!iso.equals(timestamp) && problem.contains(", not ")) {
-                problem = problem.split("(?<=, not )", 2)[0] + TextExcerpt.of(timestamp);
-            }
-            String hint =
-                    problem.startsWith("must have an offset")
-                            ? "; specify the zone, for example with --timezone UTC"
-                            : "";
-            throw new BadLineException("timestamp " + problem + hint, e);
-        }
+        return TimestampParser.parse(timestampText, unit, syntax);
     }
 
     /** Returns true if even a string or null is to be stored as JSON. */
-    private boolean isVerbatim(String field) {
+    private boolean isVerbatim(ImportField field) {
         return reply.isJson(field) && !syntax.isCsv();
     }
 
-    private byte[] data(String field) throws IOException, BadLineException {
+    private byte[] data(ImportField field) throws IOException, BadLineException {
         if (reply.isBase64(field)) {
             return base64(field);
         }
         if (parser.hasToken(JsonToken.VALUE_STRING) && !isVerbatim(field)) {
-            ChunkedBuffer bytes = new ChunkedBuffer();
-            try (Writer text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder())) {
-                parser.getText(text);
-            }
-            return bytes.copy(0, bytes.lengthBytes());
+            return line.isShort() ? JsonPayloads.encode(parser.getText()) : longString();
         }
         if (parser.hasToken(JsonToken.VALUE_NULL) && !isVerbatim(field)) {
             return NO_BYTES;
@@ -461,7 +460,16 @@ public final class EventLineReader {
         return line.copy(start, (int) parser.currentLocation().getByteOffset());
     }
 
-    private byte[] base64(String field) throws IOException, BadLineException {
+    /** Encodes the current string without a second copy of its characters. */
+    private byte[] longString() throws IOException {
+        ChunkedBuffer bytes = new ChunkedBuffer();
+        try (Writer text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder())) {
+            parser.getText(text);
+        }
+        return bytes.copy(0, bytes.lengthBytes());
+    }
+
+    private byte[] base64(ImportField field) throws IOException, BadLineException {
         if (!parser.hasToken(JsonToken.VALUE_STRING)) {
             throw new BadLineException(field + " must be a string");
         }

@@ -1,29 +1,17 @@
 package io.sierra.tools.format;
 
+import io.sierra.protocol.argument.TimestampUnit;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The options that determine how the fields of an import file's records are interpreted, such as
- * the column mapping and the time zone.
- *
- * @param unit null if a numeric timestamp must be plausible as milliseconds
- * @param zone null if a time must have an offset
- * @param fields by column name, the field that {@code --map} assigns
- * @param bytea null to keep hexadecimal text unless it encodes a JSON object
- * @param isTable true for CSV, an array or mapped columns
- * @param isCsv true if all values are strings, even those that hold JSON
+ * the column mapping and the time zone. Thread-safe.
  */
-public record ImportParsingOptions(
-        @Nullable TimestampUnit unit,
-        @Nullable ZoneId zone,
-        Map<String, String> fields,
-        @Nullable Bytea bytea,
-        boolean isTable,
-        boolean isCsv,
-        DateNormalizer dates) {
+public final class ImportParsingOptions {
     /** The fields that {@code --map} can assign. */
     public static final List<String> MAPPABLE =
             List.of(
@@ -38,10 +26,111 @@ public record ImportParsingOptions(
                     "payload_base64",
                     "metadata_base64");
 
+    private static final int MAX_CACHED_COLUMNS = 1_000;
+    private static final int MAX_CACHED_NAME_LENGTH = 100;
+
     /** What to do with a string in PostgreSQL's hexadecimal format. */
     public enum Bytea {
         DECODE,
         KEEP
+    }
+
+    /**
+     * What a column of a file means.
+     *
+     * @param isIgnored true if {@code --ignore-field} names the field
+     * @param resembledField the unmapped field from whose name an unknown column differs only in
+     *     case and spaces, or {@link ImportField#UNKNOWN}
+     * @param note tells the user that an unknown column is not imported
+     */
+    record Column(
+            String name,
+            ImportField field,
+            boolean isIgnored,
+            ImportField resembledField,
+            String note) {}
+
+    private final @Nullable TimestampUnit unit;
+    private final @Nullable ZoneId zone;
+    private final Map<String, String> fields;
+    private final @Nullable Bytea bytea;
+    private final boolean isTable;
+    private final boolean isCsv;
+    private final DateNormalizer dates;
+    private final ImportValueOptions values;
+    private final Map<String, Column> columns = new ConcurrentHashMap<>();
+
+    /**
+     * Creates the options for one file.
+     *
+     * @param unit null if a numeric timestamp must be plausible as milliseconds
+     * @param zone null if a time must have an offset
+     * @param fields by column name, the field that {@code --map} assigns
+     * @param bytea null to reject hexadecimal text
+     * @param isTable true for CSV, an array or mapped columns
+     * @param isCsv true if all values are strings, even those that hold JSON
+     */
+    public ImportParsingOptions(
+            @Nullable TimestampUnit unit,
+            @Nullable ZoneId zone,
+            Map<String, String> fields,
+            @Nullable Bytea bytea,
+            boolean isTable,
+            boolean isCsv,
+            DateNormalizer dates,
+            ImportValueOptions values) {
+        this.unit = unit;
+        this.zone = zone;
+        this.fields = fields;
+        this.bytea = bytea;
+        this.isTable = isTable;
+        this.isCsv = isCsv;
+        this.dates = dates;
+        this.values = values;
+    }
+
+    /** Creates options with the default {@link ImportValueOptions}. */
+    public ImportParsingOptions(
+            @Nullable TimestampUnit unit,
+            @Nullable ZoneId zone,
+            Map<String, String> fields,
+            @Nullable Bytea bytea,
+            boolean isTable,
+            boolean isCsv,
+            DateNormalizer dates) {
+        this(unit, zone, fields, bytea, isTable, isCsv, dates, new ImportValueOptions());
+    }
+
+    public @Nullable TimestampUnit unit() {
+        return unit;
+    }
+
+    public @Nullable ZoneId zone() {
+        return zone;
+    }
+
+    public Map<String, String> fields() {
+        return fields;
+    }
+
+    public @Nullable Bytea bytea() {
+        return bytea;
+    }
+
+    public boolean isTable() {
+        return isTable;
+    }
+
+    public boolean isCsv() {
+        return isCsv;
+    }
+
+    public DateNormalizer dates() {
+        return dates;
+    }
+
+    boolean isLiteral() {
+        return values.isLiteral();
     }
 
     /** Returns the field that a column fills, or "" if the column is ignored. */
@@ -49,7 +138,30 @@ public record ImportParsingOptions(
         if (fields.isEmpty()) {
             return column;
         }
-        return fields.getOrDefault(
-                column, MAPPABLE.contains(column) && !fields.containsValue(column) ? column : "");
+        return fields.getOrDefault(column, isUnmappedField(column) ? column : "");
+    }
+
+    private boolean isUnmappedField(String name) {
+        return MAPPABLE.contains(name) && !fields.containsValue(name);
+    }
+
+    /** Returns the meaning of a column, which is cached because every line repeats the names. */
+    Column column(String name) {
+        Column column = columns.get(name);
+        if (column == null) {
+            ImportField field = ImportField.named(fieldOf(name));
+            String normalized = CsvHeader.columnOf(name);
+            column =
+                    new Column(
+                            name,
+                            field,
+                            values.ignores(field),
+                            ImportField.named(isUnmappedField(normalized) ? normalized : ""),
+                            "the column " + name + " is not imported");
+            if (columns.size() < MAX_CACHED_COLUMNS && name.length() <= MAX_CACHED_NAME_LENGTH) {
+                columns.put(name, column);
+            }
+        }
+        return column;
     }
 }

@@ -42,9 +42,7 @@ public final class LineReader implements RecordReader {
 
     /** Returns up to {@code lengthBytes} upcoming bytes without consuming them. */
     public byte[] peek(int lengthBytes) throws IOException {
-        while (end - next < lengthBytes && readMore()) {
-            // Keep filling the buffer.
-        }
+        fill(lengthBytes);
         return Arrays.copyOfRange(buffer, next, Math.min(end, next + lengthBytes));
     }
 
@@ -63,11 +61,11 @@ public final class LineReader implements RecordReader {
         while (isInLine) {
             drainInto(new ChunkedBuffer());
         }
-        byte[] head = peek(BYTE_ORDER_MARK.length);
-        if (head.length == 0) {
+        fill(BYTE_ORDER_MARK.length);
+        if (next == end) {
             return null;
         }
-        next += Arrays.equals(head, BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
+        skipByteOrderMark();
         lineNumber++;
         isInLine = true;
         ChunkedBuffer line = new ChunkedBuffer();
@@ -85,11 +83,22 @@ public final class LineReader implements RecordReader {
 
     /** Returns the unread input, without a byte-order mark, for a reader of another format. */
     public InputStream remaining() throws IOException {
-        next +=
-                Arrays.equals(peek(BYTE_ORDER_MARK.length), BYTE_ORDER_MARK)
-                        ? BYTE_ORDER_MARK.length
-                        : 0;
+        fill(BYTE_ORDER_MARK.length);
+        skipByteOrderMark();
         return new SequenceInputStream(new ByteArrayInputStream(buffer, next, end - next), in);
+    }
+
+    private void fill(int lengthBytes) throws IOException {
+        while (end - next < lengthBytes && readMore()) {
+            // Keep filling the buffer.
+        }
+    }
+
+    private void skipByteOrderMark() {
+        int length = BYTE_ORDER_MARK.length;
+        if (Arrays.equals(buffer, next, Math.min(end, next + length), BYTE_ORDER_MARK, 0, length)) {
+            next += length;
+        }
     }
 
     /** Moves buffered bytes into {@code line}, up to the end of the line. */

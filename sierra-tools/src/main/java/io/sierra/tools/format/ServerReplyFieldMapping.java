@@ -47,6 +47,10 @@ record ServerReplyFieldMapping(Map<String, String> aliases, Map<String, String> 
         return aliases;
     }
 
+    static boolean hasEncodings(List<String> columns) {
+        return columns.stream().anyMatch(ENCODED_FIELDS::containsKey);
+    }
+
     /** Reads the encodings from a line that is known to hold a JSON object. */
     static ServerReplyFieldMapping read(Map<String, String> aliases, JsonParser line)
             throws IOException, BadLineException {
@@ -65,17 +69,22 @@ record ServerReplyFieldMapping(Map<String, String> aliases, Map<String, String> 
         return new ServerReplyFieldMapping(aliases, encodings);
     }
 
+    ImportField fieldOf(ImportParsingOptions.Column column) {
+        String alias = aliases.get(column.name());
+        return alias == null ? column.field() : ImportField.named(alias);
+    }
+
     /** Returns true for a column of a reply that has nothing to store. */
     boolean ignores(String column) {
         return !aliases.isEmpty()
                 && (IGNORED.contains(column) || ENCODED_FIELDS.containsKey(column));
     }
 
-    boolean isBase64(String field) {
-        return "base64".equals(encodings.get(field));
+    boolean isBase64(ImportField field) {
+        return "base64".equals(encodings.get(field.toString()));
     }
 
-    boolean isJson(String field) {
-        return "json".equals(encodings.get(field));
+    boolean isJson(ImportField field) {
+        return "json".equals(encodings.get(field.toString()));
     }
 }

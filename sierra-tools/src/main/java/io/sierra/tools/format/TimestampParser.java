@@ -1,138 +1,150 @@
 package io.sierra.tools.format;
 
+import io.sierra.protocol.argument.TimeArgument;
+import io.sierra.protocol.argument.TimestampUnit;
+import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.text.TimeParser;
 import java.math.BigDecimal;
-import java.time.ZoneId;
+import java.time.Instant;
+import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * Parses a timestamp given as Unix milliseconds or in ISO 8601, like {@link TimeParser}, but
- * rejects numbers that seem to be in another unit, such as seconds.
- */
+/** Parses the times in import files and on the command line into milliseconds since 1970. */
 public final class TimestampParser {
-    /** Matches numbers short enough to be converted from any unit. */
-    private static final Pattern NUMBER = Pattern.compile("\\d{1,19}(\\.\\d{1,9})?");
-
-    /**
-     * Numbers from here to {@link #SECONDS_END} are assumed to be seconds (1973 to 5138). As
-     * milliseconds they would be before March 1973, which is implausible for an event.
-     */
-    private static final BigDecimal SECONDS_START = BigDecimal.valueOf(100_000_000L);
-
-    private static final BigDecimal SECONDS_END = BigDecimal.valueOf(100_000_000_000L);
-
-    /** As milliseconds, these numbers would be in 1970, or far from the present with a time. */
-    private static final Pattern COMPACT_DATE =
-            Pattern.compile(
-                    Stream.of(
-                                    "(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?", // 20240131[1405[00]]
-                                    "20YMD(?:[0-2]\\d|\\d{9})", // with hours or milliseconds
-                                    "YMD(?:\\d{6})?(?<!^[^12]\\d{11})", // 240131[140500]
-                                    "(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})?", // 31012024[1405[00]]
-                                    "[1-9](?:M|D)(?:19|20)Y", // without the leading zero
-                                    "(?:DM|MD)Y", // 310124
-                                    "19[7-9]\\d|20(?!00)Y", // 2024
-                                    "(?:19|20)YM", // 202401
-                                    "20Y(?!000)[0-3]\\d\\d") // 2024031, the day of the year
-                            .collect(Collectors.joining("|", "(?:", ")(?:\\.0+)?"))
-                            .replace("Y", "\\d\\d")
-                            .replace("M", "(?:0[1-9]|1[0-2])")
-                            .replace("D", "(?:0[1-9]|[12]\\d|3[01])"));
-
-    /** The days since 1900 with which spreadsheets store the dates from 1927 to 2173. */
-    private static final Pattern DAY_NUMBER = Pattern.compile("\\d{5}([.,]\\d+)?");
-
-    static final String UNIT_HINT = "; specify the unit with --timestamps s, ms, us or ns";
-
-    private static final BigDecimal MAX_MILLIS = BigDecimal.valueOf(Long.MAX_VALUE);
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,40}(\\.\\d{1,40})?");
 
     private TimestampParser() {}
 
-    /** Returns true for 13 digits that start with 1 (2001 to 2033), which no form of a date has. */
-    static boolean isPlainMillis(String text) {
-        boolean isPlain = text.length() == 13 && text.charAt(0) == '1';
-        for (int i = 1; isPlain && i < text.length(); i++) {
-            isPlain = text.charAt(i) >= '0' && text.charAt(i) <= '9';
-        }
-        return isPlain;
+    public static boolean isNumber(String text) {
+        return NUMBER.matcher(text).matches();
     }
 
-    /** Returns why a number is unlikely to be in milliseconds, or null if it is plausible. */
-    static @Nullable String unitProblemOf(String text) {
-        String date = dateKindOf(text);
-        if (date != null) {
-            return "must be milliseconds since 1970, but %s looks like %s".formatted(text, date);
+    /**
+     * Parses the timestamp of a line.
+     *
+     * @param unit the unit of a number. With null, the number must be plausible as milliseconds;
+     *     explicit milliseconds are the way to store any number
+     */
+    static long parse(String text, @Nullable TimestampUnit unit, ImportParsingOptions syntax)
+            throws BadLineException {
+        long millis = PlainTimestamp.millisOf(text, syntax.zone());
+        if (millis == PlainTimestamp.OTHER_FORM) {
+            millis = isNumber(text) ? parseNumber(text, unit) : parseDate(text, syntax);
         }
-        return scaleProblemOf(text);
+        return requireOfEvents(millis, text);
     }
 
-    private static @Nullable String scaleProblemOf(String text) {
-        if (!NUMBER.matcher(text).matches()) {
-            return null;
-        }
+    /** Like {@link #parse(String, TimestampUnit, ImportParsingOptions)}, for a JSON integer. */
+    static long parse(long number, @Nullable TimestampUnit unit, ImportParsingOptions syntax)
+            throws BadLineException {
+        boolean isMillis = unit == null || unit == TimestampUnit.MILLISECONDS;
+        return isMillis
+                        && TimestampUnit.MILLISECONDS.isPlausible(number)
+                        && TimeParser.isOfEvents(number)
+                ? number
+                : parse(Long.toString(number), unit, syntax);
+    }
+
+    private static long parseNumber(String text, @Nullable TimestampUnit given)
+            throws BadLineException {
+        TimestampUnit unit = given == null ? TimestampUnit.MILLISECONDS : given;
         BigDecimal number = new BigDecimal(text);
-        String problem = null;
-        if (number.compareTo(SECONDS_START) >= 0 && number.compareTo(SECONDS_END) < 0) {
-            problem = "looks like seconds";
-        } else if (number.stripTrailingZeros().scale() > 0) {
-            problem = "has a fraction";
+        long millis = unit.toMillis(number);
+        boolean isAnyNumber = given == TimestampUnit.MILLISECONDS && TimeParser.isOfEvents(millis);
+        if (isAnyNumber || number.signum() == 0) {
+            return millis;
         }
-        return problem == null
-                ? null
-                : "must be milliseconds since 1970, but %s %s".formatted(text, problem);
-    }
-
-    /** Returns what an import can do about a {@link #unitProblemOf problem with the unit}. */
-    static String hintFor(String text) {
-        return dateKindOf(text) == null
-                ? UNIT_HINT
-                : "; write dates like 2024-05-06, or add --timestamps ms if the number is"
-                        + " milliseconds";
-    }
-
-    private static @Nullable String dateKindOf(String text) {
-        if (DAY_NUMBER.matcher(text).matches()) {
-            return "the day number of a spreadsheet";
+        if (text.startsWith("0")) { // such as the date 01022024140500
+            throw new BadLineException(
+                    "timestamp %s starts with 0; write the time in ISO 8601, like %s"
+                            .formatted(text, TimeArgument.EXAMPLE));
         }
-        return COMPACT_DATE.matcher(text).matches() ? "a date without separators" : null;
-    }
-
-    /** Parses a timestamp into Unix milliseconds; throws IllegalArgumentException if invalid. */
-    static long parse(String text, TimestampUnit unit, @Nullable ZoneId zone) {
-        boolean isNumber = NUMBER.matcher(text).matches();
-        long millis =
-                isNumber
-                        ? unit.toMillis(new BigDecimal(text)).min(MAX_MILLIS).longValue()
-                        : TimeParser.millisOf(
-                                text.replace(" UTC", "Z").replace(" +", "+").replace(" -", "-"),
-                                zone);
-        if (!TimeParser.isOfEvents(millis)) {
-            throw new IllegalArgumentException(
-                    TimeParser.outOfRange(text + (isNumber ? " " + unit + UNIT_HINT : "")));
+        if (millis == 0 || !unit.isPlausible(millis)) {
+            throw new BadLineException(
+                    "timestamp " + unit.problemWith(number, TimestampParser::adviceFor));
         }
         return millis;
+    }
+
+    /** Never suggests explicit milliseconds, which would admit other lines in any unit. */
+    private static String adviceFor(TimestampUnit unit, Instant time) {
+        return (unit == TimestampUnit.MILLISECONDS
+                        ? "omit --timestamps"
+                        : "pass --timestamps " + unit)
+                + " (a file can have only one unit)";
+    }
+
+    private static long parseDate(String text, ImportParsingOptions syntax)
+            throws BadLineException {
+        String iso = syntax.dates().toIso(text);
+        try {
+            return TimeParser.millisOf(
+                    iso.replace(" UTC", "Z").replace(" +", "+").replace(" -", "-"), syntax.zone());
+        } catch (IllegalArgumentException e) {
+            String problem = String.valueOf(e.getMessage());
+            if (problem.contains(", not ")) {
+                problem = problem.split("(?<=, not )", 2)[0] + TextExcerpt.of(text);
+            }
+            String hint =
+                    problem.startsWith("must have an offset")
+                            ? "; specify the zone, for example with --timezone UTC"
+                            : "";
+            throw new BadLineException("timestamp " + problem + hint, e);
+        }
+    }
+
+    private static long requireOfEvents(long millis, String text) throws BadLineException {
+        if (!TimeParser.isOfEvents(millis)) {
+            throw new BadLineException("timestamp " + TimeParser.outOfRange(TextExcerpt.of(text)));
+        }
+        return millis;
+    }
+
+    /**
+     * Parses the start or end of a selection by time, as the server does.
+     *
+     * @throws IllegalArgumentException with a message that follows the name of the option
+     */
+    public static long parseBound(String text) {
+        String problem =
+                isNumber(text) ? TimeArgument.problemWithBound(new BigDecimal(text)) : null;
+        if (problem != null) {
+            throw new IllegalArgumentException(problem);
+        }
+        return TimeParser.millisOf(text);
     }
 
     /** Parses the arguments of {@code --from-time} and {@code --to-time}. */
     public static final class Converter implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            // Shorter numbers stay valid, because export has no option for the unit.
-            String problem = text.matches("20\\d{6,}") ? unitProblemOf(text) : scaleProblemOf(text);
-            if (problem != null) {
-                throw new TypeConversionException(
-                        "the time " + problem + "; write a time like " + TimeParser.EXAMPLE);
-            }
             try {
-                return TimeParser.millisOf(text);
+                return parseBound(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException("the time " + e.getMessage());
             }
+        }
+    }
+
+    /** Parses the argument of {@code --timestamps}. */
+    public static final class UnitConverter implements ITypeConverter<TimestampUnit> {
+        @Override
+        public TimestampUnit convert(String text) {
+            List<TimestampUnit> units = List.of(TimestampUnit.values());
+            for (TimestampUnit unit : units) {
+                if (unit.toString().equalsIgnoreCase(text)) {
+                    return unit;
+                }
+            }
+            throw new TypeConversionException(
+                    "'%s' must be one of %s"
+                            .formatted(
+                                    text,
+                                    String.join(
+                                            ", ", units.stream().map(String::valueOf).toList())));
         }
     }
 }

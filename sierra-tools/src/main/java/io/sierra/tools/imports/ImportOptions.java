@@ -1,10 +1,12 @@
 package io.sierra.tools.imports;
 
+import io.sierra.protocol.argument.TimestampUnit;
 import io.sierra.tools.format.DateNormalizer;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.format.ImportFormat;
 import io.sierra.tools.format.ImportParsingOptions;
-import io.sierra.tools.format.TimestampUnit;
+import io.sierra.tools.format.ImportValueOptions;
+import io.sierra.tools.format.TimestampParser;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -52,7 +54,8 @@ public final class ImportOptions {
             paramLabel = "decode|keep",
             description =
                     "Whether to decode payloads and metadata in the hexadecimal format of"
-                            + " PostgreSQL. Default: decode, except in JSON Lines without --map.")
+                            + " PostgreSQL. Default: decode, but reject them in JSON Lines without"
+                            + " --map.")
     private ImportParsingOptions.@Nullable Bytea bytea;
 
     @Option(
@@ -65,11 +68,13 @@ public final class ImportOptions {
     @Option(
             names = "--timestamps",
             paramLabel = "UNIT",
-            converter = TimestampUnit.Converter.class,
+            converter = TimestampParser.UnitConverter.class,
             description =
-                    "Unit of numeric timestamps: s, ms, us or ns. By default, the unit is ms, and a"
-                            + " number that looks like seconds or a date is rejected.")
+                    "Unit of numeric timestamps: s, ms, us or ns. By default, the unit is ms. A"
+                            + " number must give a year from 1980 on, unless you pass ms.")
     private @Nullable TimestampUnit timestampUnit;
+
+    @Mixin private ImportValueOptions values = new ImportValueOptions();
 
     @Option(
             names = "--users",
@@ -174,7 +179,8 @@ public final class ImportOptions {
                 bytea == null && isTable ? ImportParsingOptions.Bytea.DECODE : bytea,
                 isTable,
                 /* isCsv= */ actual == ImportFormat.CSV || actual == ImportFormat.MYSQL,
-                dates);
+                dates,
+                values);
     }
 
     boolean ignoresVersions() {

@@ -20,6 +20,7 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.tools.ProgressBar;
+import io.sierra.tools.format.TimestampParser;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -98,7 +99,8 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
             paramLabel = "TIME",
             description =
                     "Restore the last recovery point at or before this time, for example"
-                        + " 2027-01-05T09:41Z. Implies --undo-trims, unless you pass --as-it-was.")
+                        + " 2027-01-05T09:41Z or Unix milliseconds. Implies --undo-trims, unless"
+                        + " you pass --as-it-was.")
     private @Nullable String toTime;
 
     @Option(
@@ -171,7 +173,12 @@ final class RestoreCommand extends AbstractDataDirectoryCommand {
 
     private Instant parseTime(String text) {
         try {
+            if (TimestampParser.isNumber(text)) {
+                return Instant.ofEpochMilli(TimestampParser.parseBound(text));
+            }
             return Instant.ofEpochMilli(OffsetDateTime.parse(text).toInstant().toEpochMilli());
+        } catch (IllegalArgumentException e) {
+            throw wrongUsage("--to-time " + e.getMessage());
         } catch (DateTimeException | ArithmeticException _) {
             throw wrongUsage(
                     "--to-time must be a time with a zone, such as 2027-01-05T09:41Z or"

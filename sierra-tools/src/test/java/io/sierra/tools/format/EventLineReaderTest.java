@@ -3,9 +3,11 @@ package io.sierra.tools.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.sierra.protocol.argument.TimestampUnit;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +25,7 @@ final class EventLineReaderTest {
                     []                                              | a line must hold a JSON object
                     {"stream":"s"}                                  | name is missing
                     {"name":"n"}                                    | stream is missing
-                    {"stream":1}                                    | stream must be a string
+                    {"stream":1.5}                                  | stream must be a string
                     {"stream":""                                    | not JSON: Unexpected end
                     {"stream":"s","name":"n"} x                     | not JSON: Unrecognized token 'x'
                     {"stream":"s","name":"n"} {}                    | unexpected text after the JSON object
@@ -48,13 +50,13 @@ final class EventLineReaderTest {
                     {"stream":"s","name":"n","timestamp":"1/31/24 14:05"} | timestamp 1/31/24 14:05 is ambiguous, because its year has two digits
                     {"stream":"s","name":"n","timestamp":"01. 02. 2024"} | timestamp 01. 02. 2024 is ambiguous, because no date of the file, or no earlier date of a pipe,
                     {"stream":"s","name":"n","timestamp":"Jan 12024"} | timestamp must be milliseconds
-                    {"stream":"s","name":"n","timestamp":"2024031"} | timestamp must be milliseconds since 1970, but 2024031 looks like a date
-                    {"stream":"s","name":"n","timestamp":"2024013114"} | timestamp must be milliseconds since 1970, but 2024013114 looks like a date
-                    {"stream":"s","name":"n","timestamp":"20240131140500123"} | timestamp must be milliseconds since 1970, but 20240131140500123 looks like a date
+                    {"stream":"s","name":"n","timestamp":"2024031"} | timestamp must be milliseconds since 1970, but 2024031 gives no year
+                    {"stream":"s","name":"n","timestamp":"2024013114"} | timestamp must be milliseconds since 1970, but 2024013114 gives no year
+                    {"stream":"s","name":"n","timestamp":"20240131140500123"} | timestamp must be milliseconds since 1970, but 20240131140500123 gives no year
                     {"timestamp":{}}                                | timestamp must be a number or a string
-                    {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, but 1700000000 looks like seconds; specify the unit with --timestamps s
+                    {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, but 1700000000 looks like seconds, which give 2023-11-14T22:13:20Z; if that is the time, pass --timestamps s
                     {"stream":"s","name":"n","timestamp":"1700000000.5"} | timestamp must be milliseconds since 1970, but 1700000000.5 looks like seconds
-                    {"stream":"s","name":"n","timestamp":1700000000000000} | timestamp must be between 1970 and 2262, not 1700000000000000 ms; specify the unit with --timestamps s
+                    {"stream":"s","name":"n","timestamp":1700000000000000} | timestamp must be milliseconds since 1970, but 1700000000000000 looks like microseconds, which give 2023-11-14T22:13:20Z; if that is the time, pass --timestamps us
                     {"stream":"s","name":"n","timestamp":"2024-05-06T07:08:09"} | timestamp must have an offset, as in 2024-05-06T07:08:09Z
                     {"stream":"s","name":"n","timestamp":"2024-02-30T07:08:09Z"} | timestamp must be milliseconds since 1970 or a time like
                     {"stream":"s","name":"n","timestamp":"1969-12-31T23:59:59Z"} | timestamp must be between 1970 and 2262
@@ -106,7 +108,7 @@ final class EventLineReaderTest {
     @CsvSource({
         "1700000000123, , 1700000000123",
         "0, , 0",
-        "99999999, , 99999999",
+        "99999999, ms, 99999999",
         "1700000000000.0, , 1700000000000",
         "1700000000, ms, 1700000000",
         "1700000000, s, 1700000000000",
@@ -149,7 +151,8 @@ final class EventLineReaderTest {
             throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":\"%s\"}".formatted(text);
 
-        TimestampUnit given = unit == null ? null : new TimestampUnit.Converter().convert(unit);
+        TimestampUnit given =
+                unit == null ? null : new TimestampParser.UnitConverter().convert(unit);
         assertThat(read(line, given).timestampMillis()).isEqualTo(millis);
         if (text.matches("\\d+(\\.\\d+)?")) {
             String number = line.replace("\"%s\"".formatted(text), text);
@@ -159,12 +162,14 @@ final class EventLineReaderTest {
 
     /** Stored events can have any timestamp, so the check for seconds must not apply. */
     @Test
-    void read_exportedTimestamp_isAlwaysMilliseconds() throws Exception {
+    void read_exportedTimestamp_isMillisecondsByDefault() throws Exception {
         String line =
-                "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":1700000000,\"partition_sequence\":0}";
+                "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":1700000000,\"partition_sequence\":0,\"partition_id\":0,\"stream_version\":0,\"event_id\":\"%1$s\",\"partition_key\":\"%1$s\"}"
+                        .formatted(new UUID(0, 1));
 
         assertThat(read(line).timestampMillis()).isEqualTo(1_700_000_000L);
-        assertThat(read(line, TimestampUnit.SECONDS).timestampMillis()).isEqualTo(1_700_000_000L);
+        assertThat(read(line, TimestampUnit.SECONDS).timestampMillis())
+                .isEqualTo(1_700_000_000_000L);
     }
 
     @Test
@@ -189,7 +194,7 @@ final class EventLineReaderTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 511, 20_000})
+    @ValueSource(ints = {0, 511, 8_191, 20_000})
     void truncatedLastCharacter_isNotUtf8(int precedingBytes) {
         byte[] line = ("x".repeat(precedingBytes) + "客").getBytes(StandardCharsets.UTF_8);
 

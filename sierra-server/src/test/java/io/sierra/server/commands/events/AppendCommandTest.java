@@ -123,7 +123,6 @@ class AppendCommandTest {
     @CsvSource({
         "9223372036855, 9223372036855 ms",
         "253402300799000, 253402300799000 ms", // the year 9999
-        "1700000000123456789, 1700000000123456789 ms",
         TOO_LARGE + ',' + TOO_LARGE + " ms",
         "9999-12-31, 9999-12-31",
         "1969-12-31T23:59:59Z, 1969-12-31T23:59:59Z"
@@ -132,6 +131,12 @@ class AppendCommandTest {
         assertThat(refusal("EAPPEND s E TIMESTAMP " + time))
                 .isEqualTo("TIMESTAMP must be between 1970 and 2262, not " + shown);
         assertThat(ScanCommandTest.stream("ESCAN s - + TOTIME " + time)).isNotNull();
+    }
+
+    @Test
+    void append_timestampInNanoseconds_isRejected() {
+        assertThat(refusal("EAPPEND s E TIMESTAMP 1700000000123456789"))
+                .isEqualTo("TIMESTAMP must be between 1970 and 2262, not 1700000000123456789 ms");
     }
 
     @Test

@@ -88,7 +88,7 @@ final class MistypedAppendTest {
                     s E EVENTID 42                     | EVENT_ID
                     s E TIMESTAMP 5 FRACTION 1         | EMAPPEND has no FRACTION option
                     s E DATA {"a":1}                   | looks like a JSON payload
-                    s E TIMESTAMP 1700000000           | write 1700000000000
+                    s E TIMESTAMP 1700000000           | write 2023-11-14T22:13:20Z
                     """)
     void mistypedAppendMany_isRejected(String events, String advice) {
         assertRejected("EMAPPEND {1} " + events, advice);
@@ -163,7 +163,7 @@ final class MistypedAppendTest {
     void timestampInSeconds_isRejectedWithBothCorrectForms() {
         assertRejected(
                 "EAPPEND s E TIMESTAMP 1700000000",
-                "write 1700000000000. For a time in 1970, write 1970-01-20T16:13:20Z");
+                "if that is the time, write 2023-11-14T22:13:20Z");
         assertThat(parse("EAPPEND s E TIMESTAMP 1970-01-20T16:13:20Z").getFirst().timestampMillis())
                 .isEqualTo(1_700_000_000L);
         assertThat(parse("EMAPPEND {1} s E TIMESTAMP 999999999 s E TIMESTAMP 10000000000"))

@@ -86,8 +86,8 @@ class ScanCommandTest {
 
     @ParameterizedTest
     @CsvSource({
-        "FROMTIME 5, 5, 9223372036854775807",
-        "fromtime 1970-01-01T00:00:01Z TOTIME 2000, 1000, 2000",
+        "FROMTIME 1970-01-01T00:00:00.005Z, 5, 9223372036854775807",
+        "fromtime 1970-01-01T00:00:01Z TOTIME 1970-01-01T00:00:02Z, 1000, 2000",
         "TOTIME 1970-01-02, -9223372036854775808, 86400000",
         "FROMTIME 1970-01-01T01:00+01:00 TOTIME 1970-01-01T00:00:00.5Z, 0, 500",
         "FROMTIME 1969-12-31, 0, 9223372036854775807"
@@ -137,7 +137,8 @@ class ScanCommandTest {
                 "EPSCAN 1 + + | start sequence cannot be '+'",
                 "EPSCAN 1 - - | end sequence cannot be '-'",
                 "ESCAN s - + FROMTIME | unexpected end of input: expected time after FROMTIME",
-                "ESCAN s - + TOTIME 5 TOTIME 5 | TOTIME already specified",
+                "ESCAN s - + TOTIME 1970-01-01T00:00:00.005Z TOTIME 1970-01-01T00:00:00.005Z |"
+                        + " TOTIME already specified",
                 "EPSCAN 1 - + FROMTIME 2026-02-30 | FROMTIME must be milliseconds since 1970"
                         + " or a time like 2024-05-06T07:08:09Z, not 2026-02-30",
                 "ESCAN s - + TOTIME +999999999-01-01T00:00Z | TOTIME must be milliseconds since"

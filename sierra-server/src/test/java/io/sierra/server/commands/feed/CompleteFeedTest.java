@@ -125,11 +125,21 @@ final class CompleteFeedTest {
         client.append(CART, "Missed");
         delete(CART);
 
-        assertThat(client.error("EFEED", "FROM", "TIME", 1, "COMPLETE")).isEqualTo(EXPIRED);
-        assertThat(awaitError("FROM", "TIME", 1)).isEqualTo(EXPIRED);
-        worker.poll(client, "FROM", "TIME", 1, "LEAVE");
-        assertThat(awaitError("FROM", "TIME", 1)).isEqualTo(EXPIRED);
-        assertThat(client.drain("", complete("FROM", "TIME", 1, "STREAMPREFIX", "order-")).events())
+        assertThat(client.error("EFEED", "FROM", "TIME", "1970-01-01T00:00:00.001Z", "COMPLETE"))
+                .isEqualTo(EXPIRED);
+        assertThat(awaitError("FROM", "TIME", "1970-01-01T00:00:00.001Z")).isEqualTo(EXPIRED);
+        worker.poll(client, "FROM", "TIME", "1970-01-01T00:00:00.001Z", "LEAVE");
+        assertThat(awaitError("FROM", "TIME", "1970-01-01T00:00:00.001Z")).isEqualTo(EXPIRED);
+        assertThat(
+                        client.drain(
+                                        "",
+                                        complete(
+                                                "FROM",
+                                                "TIME",
+                                                "1970-01-01T00:00:00.001Z",
+                                                "STREAMPREFIX",
+                                                "order-"))
+                                .events())
                 .isEmpty();
     }
 

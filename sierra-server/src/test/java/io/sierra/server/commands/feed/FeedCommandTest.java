@@ -131,7 +131,8 @@ final class FeedCommandTest {
         client.run("EAPPEND", "a", "Old", "TIMESTAMP", 1_000);
         client.run("EAPPEND", "b", "Newer", "TIMESTAMP", 2_000);
 
-        assertThat(client.poll("", "FROM", "TIME", 2_000).names()).containsExactly("Newer");
+        assertThat(client.poll("", "FROM", "TIME", "1970-01-01T00:00:02Z").names())
+                .containsExactly("Newer");
         Page latest = client.poll("", "FROM", "LATEST");
         assertThat(latest.events()).isEmpty();
         assertThat(latest.token()).isEqualTo(client.poll("").token());
@@ -390,7 +391,8 @@ final class FeedCommandTest {
         client.run("ETRIM", "$group-g", "KEEP", 1);
         assertThat(client.drain("").names()).contains("StreamTrimmed");
         assertThat(client.drain("").isExpired()).isFalse();
-        assertThat(client.drain("", "FROM", "TIME", 1).isExpired()).isFalse();
+        assertThat(client.drain("", "FROM", "TIME", "1970-01-01T00:00:00.001Z").isExpired())
+                .isFalse();
 
         client.run("ETRIM", "s", "KEEP", 2, "PARTITION_KEY", key);
 
@@ -404,8 +406,9 @@ final class FeedCommandTest {
         }
         client.run("ETRIM", "s", "KEEP", 1);
 
-        assertThat(client.poll("", "FROM", "TIME", 2000).isExpired()).isTrue();
-        assertThat(client.poll("", "FROM", "TIME", 2001).isExpired()).isFalse();
+        assertThat(client.poll("", "FROM", "TIME", "1970-01-01T00:00:02Z").isExpired()).isTrue();
+        assertThat(client.poll("", "FROM", "TIME", "1970-01-01T00:00:02.001Z").isExpired())
+                .isFalse();
     }
 
     @Test

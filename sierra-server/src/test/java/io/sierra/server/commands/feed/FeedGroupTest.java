@@ -278,7 +278,9 @@ final class FeedGroupTest {
     void erasures_arePartOfTheFilter_andAStartByTimeReportsExpiredEvents() throws IOException {
         client.append("s", "A", "B");
         client.run("ETRIM", "s", "KEEP", 1);
-        Object[] options = {"STREAMPREFIX", "s", "ERASURES", "FROM", "TIME", 1};
+        Object[] options = {
+            "STREAMPREFIX", "s", "ERASURES", "FROM", "TIME", "1970-01-01T00:00:00.001Z"
+        };
 
         Page page = a.poll(client, options);
 

@@ -49,7 +49,7 @@ class SubscribeArgumentsTest {
                 "ESUB a b from 7                         | a 7, b 7",
                 "ESUB a FROM 0                           | a 0",
                 "ESUB FROM FROM 3                        | FROM 3",
-                "ESUB a b FROM TIME 5 WINDOW 3           | a time 5, b time 5",
+                "ESUB a b FROM TIME 0 WINDOW 3           | a time 0, b time 0",
                 "ESUB a FROM time 1970-01-01T00:00:01Z   | a time 1000",
                 "ESUB a FROM TIME 1970-01-20T16:13:20Z   | a time 1700000000",
                 "ESUB a FROM 1700000000                  | a 1700000000",
@@ -132,9 +132,14 @@ class SubscribeArgumentsTest {
                 "EPSCAN 0 - + TOTIME",
                 "ERETAIN CLOCK"
             })
-    void timeInSeconds_isRejectedWithBothCorrectForms(String line) {
+    void timeInAnotherUnit_isRejected(String line) {
         assertThat(refusal(line + " 1700000000"))
-                .endsWith("write 1700000000000. For a time in 1970, write 1970-01-20T16:13:20Z");
+                .contains("looks like seconds")
+                .endsWith("write 2023-11-14T22:13:20Z");
+        assertThat(refusal(line + " 1700000000000000"))
+                .contains("looks like microseconds")
+                .endsWith("write 2023-11-14T22:13:20Z");
+        assertThat(refusal(line + " 28582988")).contains("gives no year from 1980 to 2299");
     }
 
     @Test
@@ -236,7 +241,7 @@ class SubscribeArgumentsTest {
             value = {
                 "ESUB s FROM | unexpected end of input: expected LATEST, number, TIME or MAP",
                 "ESUB s FROM TIME | unexpected end of input: expected time after TIME",
-                "ESUB s FROM TIME 5 6 | unexpected string: expected end of input, but got '6'",
+                "ESUB s FROM TIME 0 6 | unexpected string: expected end of input, but got '6'",
                 "ESUB s FROM x | unexpected string: expected LATEST, number, TIME or MAP, but got"
                         + " 'x'",
                 "ESUB s FROM MAP | unexpected end of input: expected stream id version value",
