@@ -1,5 +1,6 @@
 package io.sierra.protocol.argument;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,8 @@ enum AppendOption {
 
     private final int maxTypos = Math.max(1, name().length() / LETTERS_PER_TYPO);
     private final boolean isEnglishWord = name().indexOf('_') < 0;
+    private final long characters =
+            charactersOf(name().getBytes(StandardCharsets.US_ASCII), 0, name().length());
 
     /**
      * Returns the option whose keyword the first {@code length} bytes spell or misspell in any
@@ -43,13 +46,25 @@ enum AppendOption {
         if (start == length || !isLetter(word[start])) {
             return null;
         }
+        long present = charactersOf(word, start, length);
         for (int i = 0; i < ALL.size(); i++) {
             AppendOption option = ALL.get(i);
-            if (option.matches(word, start, length, 0, option.maxTypos)) {
+            // A typo removes at most one character, which rules out most words quickly.
+            if (Long.bitCount(option.characters & ~present) <= option.maxTypos
+                    && option.matches(word, start, length, 0, option.maxTypos)) {
                 return option;
             }
         }
         return null;
+    }
+
+    /** Returns a set with a bit for each character, in any case. Characters may share a bit. */
+    private static long charactersOf(byte[] word, int start, int end) {
+        long set = 0;
+        for (int i = start; i < end; i++) {
+            set |= 1L << upperCase(word[i]);
+        }
+        return set;
     }
 
     /** Returns true if the word is the keyword of an option, in any case. */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * a byte array may keep it without copying.
  */
 public final class Arguments {
-    private static final int INITIAL_CAPACITY = 8;
+    /** Fits an append with all options. */
+    private static final int INITIAL_CAPACITY = 24;
 
     /** Estimated memory overhead per element, including the objects parsed from the element. */
     private static final int ELEMENT_BYTES = 100;

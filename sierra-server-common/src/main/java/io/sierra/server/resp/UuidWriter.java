@@ -60,7 +60,11 @@ public final class UuidWriter {
 
     /** Returns the low 32 bits as eight ASCII hex digits, with the first digit in the top byte. */
     private static long digits(long value) {
-        long nibbles = Long.expand(value & 0xFFFF_FFFFL, NIBBLES);
+        // Long.expand does the same, but takes over 100 cycles on AMD processors before Zen 3.
+        long halves = value & 0xFFFF_FFFFL;
+        halves = (halves | halves << 16) & 0x0000_FFFF_0000_FFFFL;
+        long bytes = (halves | halves << 8) & 0x00FF_00FF_00FF_00FFL;
+        long nibbles = (bytes | bytes << 4) & NIBBLES;
         // A nibble of 10 or more carries into the upper half of its byte when 6 is added.
         long letters = ((nibbles + 6 * ONES) >>> 4) & ONES;
         return nibbles + '0' * ONES + letters * GAP_BEFORE_LETTERS;

@@ -23,24 +23,44 @@ final class IndexPrefetcher {
         this.wanted = wanted;
     }
 
+    /**
+     * Runs the steps. Each loop has its own method: with the loops here, the JIT would compile all
+     * steps again for each loop, which takes a quarter of its time in a server's first minute.
+     */
     void run() throws IOException {
         MemoryPrefetchList places = wanted.places();
         places.addTouched(touchOpen());
+        findFirstTables();
+        addFilters(places);
+        places.touch();
+        findCandidates(places);
+        places.touch();
+        addAllEntries(places);
+        places.touch();
+        locateAll();
+    }
+
+    private void findFirstTables() {
         for (int n = 0; n < wanted.count(); n++) {
             wanted.setFirstTable(
                     n, snapshot.tablesWithout(wanted.kind(n), wanted.keyHigh(n), wanted.idTime(n)));
         }
-        addFilters(places);
-        places.touch();
+    }
+
+    private void findCandidates(MemoryPrefetchList places) throws IOException {
         for (int n = 0; n < wanted.count(); n++) {
             testFilters(n);
             addNextFilters(n, places);
         }
-        places.touch();
+    }
+
+    private void addAllEntries(MemoryPrefetchList places) throws IOException {
         for (int n = 0; n < wanted.count(); n++) {
             addEntries(n, places);
         }
-        places.touch();
+    }
+
+    private void locateAll() throws IOException {
         for (int n = 0; n < wanted.count(); n++) {
             found.clear();
             long number = locate(n);
