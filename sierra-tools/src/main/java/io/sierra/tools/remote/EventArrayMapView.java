@@ -3,6 +3,7 @@ package io.sierra.tools.remote;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.resp.EventReplyFormat.Field;
 import java.util.AbstractMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,15 +18,22 @@ import org.jspecify.annotations.Nullable;
  * FIELDS}). Callers can thus treat both reply formats alike.
  */
 final class EventArrayMapView extends AbstractMap<String, RespValue> {
+    /** The transaction id comes last, so that an array can omit it. */
     private static final List<String> KEYS =
-            Stream.of(Field.values()).map(field -> field.key().intern()).toList();
+            Stream.of(Field.values())
+                    .sorted(Comparator.comparing(field -> field == Field.TRANSACTION_ID))
+                    .map(field -> field.key().intern())
+                    .toList();
+
     private static final Map<Object, Integer> INDEXES =
             IntStream.range(0, KEYS.size()).boxed().collect(Collectors.toMap(KEYS::get, i -> i));
     private static final RespValue NO_BYTES = new RespValue.Text(new byte[0]);
 
     /** The option that makes a scan return rows. */
-    static final List<Object> FIELDS =
-            Stream.concat(Stream.<Object>of("FIELDS", KEYS.size()), KEYS.stream()).toList();
+    static final List<Object> FIELDS = optionFor(KEYS);
+
+    static final List<Object> FIELDS_WITHOUT_TRANSACTION =
+            optionFor(KEYS.subList(0, KEYS.size() - 1));
 
     private final List<RespValue> values;
 
@@ -33,10 +41,14 @@ final class EventArrayMapView extends AbstractMap<String, RespValue> {
         this.values = values;
     }
 
+    private static List<Object> optionFor(List<String> keys) {
+        return Stream.concat(Stream.<Object>of("FIELDS", keys.size()), keys.stream()).toList();
+    }
+
     @Override
     public @Nullable RespValue get(Object key) {
         Integer index = INDEXES.get(key);
-        RespValue value = index == null ? null : values.get(index);
+        RespValue value = index == null || index >= values.size() ? null : values.get(index);
         if (value instanceof RespValue.Null) {
             return "erased".equals(key) ? null : NO_BYTES;
         }

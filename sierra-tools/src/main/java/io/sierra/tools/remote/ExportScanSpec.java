@@ -148,7 +148,7 @@ public record ExportScanSpec(
                         untilDeadline,
                         needsBound ? BoundedScanOption.OPTION : List.of(),
                         List.<Object>of("COUNT", limit),
-                        EventArrayMapView.FIELDS)
+                        EventArrayMapView.FIELDS_WITHOUT_TRANSACTION)
                 .flatMap(List::stream)
                 .toList();
     }

@@ -95,14 +95,14 @@ final class EventLineWriterTest {
         try (EventLineWriter writer = new EventLineWriter(generator, embedsAllJson)) {
             writer.write(
                     new EventLineWriter.Event(
-                            "s",
-                            "A",
+                            "s".getBytes(UTF_8),
+                            "A".getBytes(UTF_8),
                             /* isErased= */ false,
                             1,
                             payload,
                             payload,
-                            "id",
-                            "key",
+                            "id".getBytes(UTF_8),
+                            "key".getBytes(UTF_8),
                             0,
                             0,
                             0));
