@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 
 /** Sends the selected lines of an import to the server, and counts the outcomes. */
@@ -21,10 +20,6 @@ final class EventAppender implements AutoCloseable {
     private static final int MAX_BATCH_LINES =
             Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 17, Importer.BATCH_LINES, 4_000);
 
-    /** Beside a larger batch, the heap may have no room for a long line. */
-    private static final long READ_AHEAD_BYTES =
-            Math.min(2L * Importer.BATCH_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / 32);
-
     private final ImportJob job;
     private final ConcurrentAppendGuard guard;
     private final ReimportDetector reimports;
@@ -35,12 +30,6 @@ final class EventAppender implements AutoCloseable {
     private final Map<Integer, Long> ends = new HashMap<>();
     private final ImportPositionMapping positions = new ImportPositionMapping();
     private int batchLines = Importer.BATCH_LINES;
-
-    /**
-     * Parses the next lines while the server stores a batch. A pipe could block, so it is not read
-     * ahead.
-     */
-    private Runnable readAhead = () -> {};
 
     private long added;
     private long alreadyStored;
@@ -66,14 +55,6 @@ final class EventAppender implements AutoCloseable {
         this.order = new CrossPartitionOrderPreserver(job.link(), job.log());
         this.knownVersions =
                 new StreamVersionCache(job.link(), job.keyRule(), ImportFileValidator.TABLE_BYTES);
-    }
-
-    void readAheadIn(ImportFileReader file, LongSupplier batchBytes) {
-        readAhead =
-                () ->
-                        file.readAhead(
-                                batchLines,
-                                batchBytes.getAsLong() < READ_AHEAD_BYTES ? READ_AHEAD_BYTES : 0);
     }
 
     /** Returns the number of lines that the next batch should have. */
@@ -129,7 +110,7 @@ final class EventAppender implements AutoCloseable {
                         ? Math.min(2 * batchLines, MAX_BATCH_LINES)
                         : Importer.BATCH_LINES;
         while (!batch.isDone()) {
-            if (batch.sendOnce(job.link(), guard::check, readAhead)) {
+            if (batch.sendOnce(job.link(), guard::check)) {
                 backoff.onProgress();
             } else {
                 backoff.pause("appends", batch.lastError());

@@ -2,6 +2,7 @@ package io.sierra.tools.imports;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.argument.TimeArgument;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.text.ControlCharacters;
 import io.sierra.tools.CommandFailedException;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import org.agrona.collections.Int2ObjectHashMap;
 import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +87,9 @@ final class ImportBatch {
         void onStored(EventLine line, int partition, long sequence);
     }
 
+    /** The previous append of a partition, with the version that it creates. */
+    private record Predecessor(StreamId stream, long version) {}
+
     private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
     private final PositionListener positions;
@@ -95,7 +100,7 @@ final class ImportBatch {
     private int unanswered;
 
     /** The events counted as new, because a file may repeat a line. */
-    private final LongHashSet addedPositions = new LongHashSet();
+    private final LongHashSet addedPositions;
 
     /** Indexes in {@link #pending} of the lines that the current attempt only probes. */
     private final BitSet probed = new BitSet();
@@ -133,6 +138,7 @@ final class ImportBatch {
         this.wasReached = wasReached;
         this.onStored = onStored;
         this.pending = items;
+        this.addedPositions = new LongHashSet(2 * items.size());
         this.order = order;
         this.known = known;
         this.onRejected = onRejected;
@@ -165,34 +171,38 @@ final class ImportBatch {
     }
 
     /** Sends all pending lines once; returns true if at least one was settled. */
-    boolean sendOnce(ReconnectingClient link, Guard guard, Runnable meanwhile) throws IOException {
+    boolean sendOnce(ReconnectingClient link, Guard guard) throws IOException {
         List<Item> sent = pending;
-        List<RespValue> replies = send(link, sent, guard, meanwhile);
+        List<AppendReply> replies = send(link, sent, guard);
         List<Item> toRetry = new ArrayList<>();
         lastError = "";
-        Map<StreamRef, Integer> lastAdded = HashMap.newHashMap(sent.size());
+        BitSet added = new BitSet();
         // A rejection may end the import, so count all stored events first.
         for (int i = 0; i < sent.size(); i++) {
-            if (!(replies.get(i) instanceof RespValue.Failed error)) {
-                if (count(sent.get(i), replies.get(i).asDictionary())) {
-                    lastAdded.put(sent.get(i).event().streamRef(), i);
-                }
-            } else if (ErrorCode.isOutcomeUnknown(error.code())) {
-                unanswered++;
+            switch (replies.get(i)) {
+                case AppendReply.Stored stored -> added.set(i, count(sent.get(i), stored));
+                case AppendReply.Rejected(var error) ->
+                        unanswered += ErrorCode.isOutcomeUnknown(error.code()) ? 1 : 0;
             }
         }
+        Map<StreamRef, Integer> lastAdded = new HashMap<>();
+        if (added.cardinality() < sent.size()) { // only a rejection needs the map
+            added.stream().forEach(i -> lastAdded.put(sent.get(i).event().streamRef(), i));
+        }
         for (int i = 0; i < sent.size(); i++) {
-            if (!(replies.get(i) instanceof RespValue.Failed error)) {
-                onStored.accept(
-                        sent.get(i).event(),
-                        replies.get(i).asDictionary().number("stream_version"));
-            } else if (probed.get(i) && isVersionConflict(error)) {
-                skipped++;
-            } else if (!settleRejection(sent.get(i), error, link)) {
-                if (i < lastAdded.getOrDefault(sent.get(i).event().streamRef(), -1)) {
-                    requireStored(sent.get(i), link);
+            Item item = sent.get(i);
+            switch (replies.get(i)) {
+                case AppendReply.Stored stored -> onStored.accept(item.event(), stored.version());
+                case AppendReply.Rejected(var error) -> {
+                    if (probed.get(i) && isVersionConflict(error)) {
+                        skipped++;
+                    } else if (!settleRejection(item, error, link)) {
+                        if (i < lastAdded.getOrDefault(item.event().streamRef(), -1)) {
+                            requireStored(item, link);
+                        }
+                        toRetry.add(item);
+                    }
                 }
-                toRetry.add(sent.get(i));
             }
         }
         pending = toRetry;
@@ -210,40 +220,47 @@ final class ImportBatch {
         }
     }
 
-    private List<RespValue> send(
-            ReconnectingClient link, List<Item> items, Guard guard, Runnable meanwhile)
+    private List<AppendReply> send(ReconnectingClient link, List<Item> items, Guard guard)
             throws IOException {
         Map<StreamRef, Long> versions = known.of(items, /* isRetry= */ versionsBefore != null);
         guard.check(items, versions, link);
         if (versionsBefore == null) {
-            versionsBefore = new HashMap<>(versions);
+            versionsBefore = versions;
         }
         selectProbes(link, items);
-        Map<Integer, List<Object>> predecessors = new HashMap<>();
-        List<List<Object>> commands = new ArrayList<>();
-        for (Item item : items) {
-            if (probed.get(commands.size())) {
-                commands.add(append(item.event(), ExistingEventIdProbe.IMPOSSIBLE_VERSION));
-                continue;
-            }
-            long version = Objects.requireNonNull(versions.get(item.event().streamRef()));
-            List<Object> command = append(item.event(), version);
-            List<Object> after =
-                    predecessors.put(
-                            known.partitionOf(item.event()),
-                            List.of("AFTER", item.event().stream(), version + 1));
-            if (CrossPartitionOrderPreserver.appliesTo(item.event())) {
-                addOption(command, "FRACTION", item.fraction());
-                command.addAll(after == null ? List.of() : after);
-            }
-            commands.add(command);
-            versions.put(item.event().streamRef(), version + 1);
-        }
+        List<List<Object>> commands = commandsFor(items, versions);
         int before = unanswered;
         unanswered = commands.size();
-        List<RespValue> replies = link.send(commands, meanwhile);
+        List<AppendReply> replies = link.send(commands, AppendReply::read);
         unanswered = before;
         return replies;
+    }
+
+    private List<List<Object>> commandsFor(List<Item> items, Map<StreamRef, Long> lastVersions) {
+        Map<StreamRef, Long> versions = new HashMap<>(lastVersions);
+        Int2ObjectHashMap<Predecessor> predecessors = new Int2ObjectHashMap<>();
+        List<List<Object>> commands = new ArrayList<>(items.size());
+        for (Item item : items) {
+            EventLine line = item.event();
+            if (probed.get(commands.size())) {
+                commands.add(append(line, ExistingEventIdProbe.IMPOSSIBLE_VERSION));
+                continue;
+            }
+            long version = versions.merge(line.streamRef(), 1L, Long::sum);
+            List<Object> command = append(line, version - 1);
+            Predecessor after =
+                    predecessors.put(
+                            known.partitionOf(line), new Predecessor(line.streamId(), version));
+            if (CrossPartitionOrderPreserver.appliesTo(line)) {
+                addOption(command, "FRACTION", item.fraction());
+                if (after != null) {
+                    addOption(command, "AFTER", after.stream.utf8());
+                    command.add(after.version);
+                }
+            }
+            commands.add(command);
+        }
+        return commands;
     }
 
     /** Selects the lines to probe. Runs on every attempt, because retention may trim meanwhile. */
@@ -300,16 +317,14 @@ final class ImportBatch {
     }
 
     /** Counts a stored line, and returns true if the line is new. */
-    private boolean count(Item item, RespValue.Dictionary event) throws IOException {
-        long partition = event.number("partition_id");
-        long sequence = event.number("partition_sequence");
-        positions.onStored(item.event(), (int) partition, sequence);
-        Long before = Objects.requireNonNull(versionsBefore).get(item.event().streamRef());
-        long version = event.number("stream_version");
-        known.onStored(item.event(), (int) partition, sequence, version);
-        if (version > Objects.requireNonNull(before)
-                && addedPositions.add(sequence << Short.SIZE | partition)) {
-            order.onAdded(item.event(), (int) partition);
+    private boolean count(Item item, AppendReply.Stored stored) {
+        EventLine line = item.event();
+        positions.onStored(line, stored.partition(), stored.sequence());
+        Long before = Objects.requireNonNull(versionsBefore).get(line.streamRef());
+        known.onStored(line, stored.partition(), stored.sequence(), stored.version());
+        if (stored.version() > Objects.requireNonNull(before)
+                && addedPositions.add(stored.sequence() << Short.SIZE | stored.partition())) {
+            order.onAdded(line, stored.partition());
             return true;
         }
         alreadyStored++;

@@ -28,8 +28,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -78,18 +76,10 @@ public final class ImportFileReader implements AutoCloseable {
     private @Nullable IOException failure;
     private @Nullable PipeRecordReader pipe;
 
-    /**
-     * A record that was read ahead. Without a line, it marks an error or the end of the file.
-     *
-     * @param event null if the line is blank, invalid or long
-     */
-    private record Parsed(
-            long number,
-            @Nullable ChunkedBuffer line,
-            @Nullable EventLine event,
-            @Nullable Exception error) {}
+    private @Nullable RecordReadAhead ahead;
 
-    private final Deque<Parsed> ahead = new ArrayDeque<>();
+    /** With {@link #ahead}, the bytes up to the record that {@link #readLine} returned last. */
+    private long bytesRead;
 
     /**
      * The number of the record that {@link #readLine} returned last, and its event if that is
@@ -219,29 +209,28 @@ public final class ImportFileReader implements AutoCloseable {
     }
 
     /**
-     * Reads and parses lines in advance, up to the first line without an event. Each error is
-     * thrown when its line is reached.
+     * Makes another thread read and parse lines in advance. Each error is still thrown when its
+     * line is reached. The notes and the mapped columns are then valid only after the last line.
      */
-    void readAhead(int maxLines, long maxBytes) {
-        if (!ahead.isEmpty()) {
-            return;
-        }
-        for (long bytes = 0; ahead.size() < maxLines && bytes < maxBytes; ) {
-            ChunkedBuffer line = null;
-            EventLine event = null;
-            Exception error = null;
-            try {
-                line = nextLine();
-                event = line == null || line.lengthBytes() > maxBytes ? null : parseNow(line);
-            } catch (IOException | BadLineException | RuntimeException e) {
-                error = line == null ? e : null; // parse() finds its errors again
+    void readAhead() {
+        ahead = new RecordReadAhead(this::readAndParse);
+    }
+
+    private RecordReadAhead.Parsed readAndParse() {
+        ChunkedBuffer line = null;
+        EventLine event = null;
+        Exception error = null;
+        try {
+            line = nextLine();
+            if (line != null
+                    && line.lengthBytes() <= RecordReadAhead.MAX_BYTES
+                    && !line.isBlank()) {
+                event = parseNow(line);
             }
-            ahead.add(new Parsed(lines.lineNumber(), line, event, error));
-            if (line == null || event == null) {
-                return;
-            }
-            bytes += line.lengthBytes();
+        } catch (IOException | BadLineException | RuntimeException e) {
+            error = line == null ? e : null; // parse() finds its errors again
         }
+        return new RecordReadAhead.Parsed(lines.lineNumber(), counting.count(), line, event, error);
     }
 
     /** Parses the line that {@link #readLine} returned last. */
@@ -342,21 +331,22 @@ public final class ImportFileReader implements AutoCloseable {
 
     /** Like {@link LineReader#next}, but an I/O error names the file and the line number. */
     @Nullable ChunkedBuffer readLine() throws IOException, BadLineException {
-        Parsed current = ahead.poll();
-        parsed = current == null ? null : current.event;
-        if (current == null) {
+        if (ahead == null) {
             try {
                 return nextLine();
             } finally {
                 number = lines.lineNumber();
             }
         }
-        number = current.number;
-        return switch (current.error) {
+        RecordReadAhead.Parsed current = ahead.next();
+        number = current.number();
+        bytesRead = current.bytesRead();
+        parsed = current.event();
+        return switch (current.error()) {
             case IOException e -> throw e;
             case BadLineException e -> throw e;
             case RuntimeException e -> throw e;
-            case null, default -> current.line;
+            case null, default -> current.line();
         };
     }
 
@@ -397,13 +387,17 @@ public final class ImportFileReader implements AutoCloseable {
 
     /** Returns the fraction of the file read so far, or NaN if the length is unknown. */
     double fractionRead() {
-        return lengthBytes <= 0 ? Double.NaN : (double) counting.count() / lengthBytes;
+        long read = ahead == null ? counting.count() : bytesRead;
+        return lengthBytes <= 0 ? Double.NaN : (double) read / lengthBytes;
     }
 
     @Override
     public void close() throws IOException {
         if (pipe != null) {
             pipe.close();
+        }
+        if (ahead != null) {
+            ahead.close();
         }
         text.close();
     }

@@ -124,7 +124,16 @@ public final class ImportInput implements AutoCloseable {
         return modifiedMillis;
     }
 
+    /** Opens the input for a pass. A pipe could block, so it is not read ahead. */
     ImportFileReader open() throws IOException {
+        ImportFileReader file = openForThisThread();
+        if (isRepeatable()) {
+            file.readAhead();
+        }
+        return file;
+    }
+
+    private ImportFileReader openForThisThread() throws IOException {
         if (copy != null) {
             return ImportFileReader.of(
                     name, new BufferedInputStream(reading(copy)), options, dates);
@@ -180,7 +189,7 @@ public final class ImportInput implements AutoCloseable {
     /** Shows every date of the file to {@link #dates}. */
     private void parseAll() {
         if (isRepeatable()) {
-            try (ImportFileReader file = open()) {
+            try (ImportFileReader file = openForThisThread()) {
                 while (true) {
                     var _ = parseNext(file);
                 }

@@ -264,9 +264,7 @@ public final class Importer implements AutoCloseable {
 
     /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
     void run(ImportFileReader file) throws IOException {
-        if (input.isRepeatable()) {
-            appender.readAheadIn(file, () -> batchBytes);
-        } else {
+        if (!input.isRepeatable()) {
             file.detectPauses();
         }
         try {

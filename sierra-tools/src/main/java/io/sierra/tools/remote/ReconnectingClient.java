@@ -1,5 +1,6 @@
 package io.sierra.tools.remote;
 
+import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.protocol.reply.ErrorReplyClassifier;
@@ -67,22 +68,30 @@ public final class ReconnectingClient implements AutoCloseable {
 
     /** Pipelines commands and returns all errors, for a caller that must order its retries. */
     public List<RespValue> send(List<List<Object>> commands) throws IOException {
-        return send(commands, () -> {});
+        return reconnecting(connection -> {
+            List<List<Object>> adapted = VerbatimOption.adapt(commands, connection);
+            return adapted.size() == 1
+                    ? List.of(connection.call(adapted.getFirst().toArray()))
+                    : connection.callAll(adapted, RespReader::read);
+        });
     }
 
-    /**
-     * Like {@link #send(List)}. May run {@code meanwhile}, which must not throw, while the server
-     * works.
-     */
-    public List<RespValue> send(List<List<Object>> commands, Runnable meanwhile)
+    /** Like {@link #send(List)}, with the caller's type of reply. */
+    public <T> List<T> send(List<List<Object>> commands, ReplyDecoder<T> decoder)
             throws IOException {
+        return reconnecting(connection ->
+                connection.callAll(VerbatimOption.adapt(commands, connection), decoder));
+    }
+
+    private interface Exchange<T> {
+        T runOn(RespClient connection) throws IOException;
+    }
+
+    private <T> T reconnecting(Exchange<T> exchange) throws IOException {
         @Nullable Long firstFailureNanos = null;
         for (long pause = FIRST_PAUSE_MILLIS; ; pause = nextPause(pause)) {
             try {
-                List<List<Object>> adapted = VerbatimOption.adapt(commands, connected());
-                return adapted.size() == 1
-                        ? List.of(connected().call(adapted.getFirst().toArray()))
-                        : connected().callAll(adapted, meanwhile);
+                return exchange.runOn(connected());
             } catch (RespValue.RefusedException e) {
                 throw e;
             } catch (IOException e) {

@@ -136,14 +136,13 @@ public final class RespClient implements AutoCloseable {
      * Pipelines commands and returns their replies in order. A separate thread sends the commands,
      * because client and server could deadlock on full buffers if replies were not read meanwhile.
      */
-    List<RespValue> callAll(List<List<Object>> commands, Runnable meanwhile) throws IOException {
+    <T> List<T> callAll(List<List<Object>> commands, ReplyDecoder<T> decoder) throws IOException {
         readPrefetched();
         Thread sender = Thread.ofVirtual().start(() -> sendAll(commands));
-        List<RespValue> replies = new ArrayList<>(commands.size());
+        List<T> replies = new ArrayList<>(commands.size());
         try {
-            meanwhile.run();
             while (replies.size() < commands.size()) {
-                replies.add(connection.reader().read());
+                replies.add(decoder.read(connection.reader()));
             }
             return replies;
         } catch (IOException e) {
