@@ -273,7 +273,7 @@ class SystemStreamAppendTest {
     }
 
     @Test
-    void import_skipsStraySystemStreamEvents() throws IOException {
+    void import_skipsStraySystemStreamEventsOnlyOnRequest() throws IOException {
         succeed("EAPPEND 客户-1 Named Änne");
         String order =
                 "{\"stream\":\"客户-1\",\"partition_key\":\"%s\",\"first_version\":0,"
@@ -292,10 +292,13 @@ class SystemStreamAppendTest {
         stop();
         start(STORE, "other");
 
-        CommandLineResult run = run("import", "--users", "--erase", "--unfinished=END", file);
+        assertThat(run("import", "--users", "--erase", "--unfinished=END", file).err())
+                .contains("a client appended this event", "--skip-bad", "nothing was imported");
+        CommandLineResult run =
+                run("import", "--users", "--erase", "--unfinished=END", "--skip-bad", file);
 
         assertThat(run.exitCode()).as(run.err()).isZero();
-        assertThat(run.err()).contains("4 lines that clients had appended");
+        assertThat(run.out()).contains("4 failed");
         assertThat(succeed("ESCAN 客户-1 - +").events().getFirst().get("event_name").text())
                 .isEqualTo("Named");
         assertThat(succeed("ESCAN $users - +").events())

@@ -50,8 +50,8 @@ final class DeadlineTransferTest {
         return source.exportTo(directory.resolve("events.jsonl"), options);
     }
 
-    private String importFrom(Path file) {
-        CommandLineResult result = target.importFrom(file);
+    private String importFrom(Path file, String... options) {
+        CommandLineResult result = target.importFrom(file, options);
         assertThat(result.exitCode()).as(result.err()).isZero();
         return result.err();
     }
@@ -121,7 +121,7 @@ final class DeadlineTransferTest {
 
         Path file = export();
 
-        assertThat(importFrom(file)).contains("imported 107 deadlines");
+        assertThat(importFrom(file, "--ignore-versions")).contains("imported 107 deadlines");
         assertThat(pending(target, fields)).hasSize(107).isEqualTo(pending(source, fields));
         assertThat(source.importFrom(file).exitCode()).isZero();
         assertThat(pending(source, fields)).isEqualTo(pending(target, fields));
@@ -268,7 +268,7 @@ final class DeadlineTransferTest {
         source.call("ETRIM", "reused", "ALL");
         source.call("ELATER", "+1h", "reused", "Expired");
 
-        importFrom(export());
+        importFrom(export(), "--renumber");
 
         String[] fields = {"stream_id", "due", "event_id", "event_name", "payload"};
         assertThat(pending(target, fields)).hasSize(3).isEqualTo(pending(source, fields));

@@ -189,7 +189,7 @@ final class ErasedEventsTransferTest {
         run("export", all);
 
         resetServer();
-        run("import", all, "--erase");
+        run("import", all, "--erase", "--renumber");
 
         assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann4");
     }
@@ -271,7 +271,7 @@ final class ErasedEventsTransferTest {
 
         resetServer();
         for (int i = 0; i < 2; i++) {
-            run("import", file, "--erase");
+            run("import", file, "--erase", "--renumber");
             assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann2");
         }
     }
@@ -297,13 +297,11 @@ final class ErasedEventsTransferTest {
         Path file = directory.resolve("trimmed.jsonl");
         Files.write(file, lines.stream().map(line -> line.replace('\'', '"')).toList());
 
-        CommandLineResult run = run("import", file, "--erase");
+        CommandLineResult run = run("import", file, "--erase", "--renumber");
 
         assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
         assertThat(run.err())
-                .contains(
-                        "skipped 2 StreamTrimmed and PrefixExpired lines",
-                        "4 events received lower versions")
+                .contains("skipped 2 StreamTrimmed and PrefixExpired lines")
                 .doesNotContain("clients had appended");
         assertThat(ask("ESCAN", "größe", "-", "+"))
                 .contains("Ann6", "Ann7", "Ann8")

@@ -204,8 +204,8 @@ final class FakeServer implements AutoCloseable {
     }
 
     private static String appended(StoredEvent event) {
-        return "%%3\r\n+partition_id\r\n:%d\r\n+partition_sequence\r\n:%d\r\n+stream_version\r\n:%d\r\n"
-                .formatted(event.partition, event.sequence, event.version);
+        return "%%4\r\n+timestamp\r\n:%d\r\n+partition_id\r\n:%d\r\n+partition_sequence\r\n:%d\r\n+stream_version\r\n:%d\r\n"
+                .formatted(event.timestamp, event.partition, event.sequence, event.version);
     }
 
     /** Replies with at most three events, to force paging. */

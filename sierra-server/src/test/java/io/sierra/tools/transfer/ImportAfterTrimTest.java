@@ -23,7 +23,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests import and export of streams that were trimmed in the source or in the target. */
@@ -59,7 +58,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void pipeWithExpiredEvents_isStoredUpToTheTrimmedStream() throws IOException {
+    void shortPipeWithExpiredEvents_isRejectedAsAWhole() throws IOException {
         String line = "{\"stream\":\"%s\",\"name\":\"E\",\"payload\":1,\"timestamp\":%d}\n";
         Path file =
                 Files.writeString(
@@ -70,18 +69,17 @@ final class ImportAfterTrimTest {
         target.append("s", "expired", START_MILLIS + 1);
         trimTarget(0);
 
-        assertRejected(importFrom(file, /* isPipe= */ true), "only the first lines were imported");
-        assertThat(target.payloads("before")).containsExactly("1");
+        assertRejected(importFrom(file, /* isPipe= */ true), "nothing was imported");
+        assertThat(target.payloads("before")).isEmpty();
         assertThat(target.payloads("after")).isEmpty();
 
         CommandLineResult run = succeeds(importFrom(file, /* isPipe= */ true, "--append-older"));
-        assertThat(run.out()).contains("2 new, 1 already there");
+        assertThat(run.out()).contains("3 new");
     }
 
     @ParameterizedTest
-    @CsvSource({"601, 598 599 600", "10, 598 599"})
-    void waitingPipe_isStoredUpToABadLine_withoutItsExpiredLines(int goodLines, String stored)
-            throws IOException {
+    @ValueSource(ints = {10, 601})
+    void shortPipeWithABadLine_storesNothing(int goodLines) throws IOException {
         succeeds(importFrom(write("prices", 0, 600), /* isPipe= */ true));
         trimTarget(2);
         List<String> lines = new ArrayList<>(Files.readAllLines(write("prices", 0, 603)));
@@ -91,12 +89,12 @@ final class ImportAfterTrimTest {
 
         assertThat(run.exitCode()).isOne();
         assertThat(run.out()).contains("1 failed");
-        assertThat(target.payloads("s")).containsExactly(stored.split(" "));
+        assertThat(target.payloads("s")).containsExactly("598", "599");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void waitingPipe_isStoredUpToAReadError(boolean hasVersions) throws IOException {
+    void shortPipeWithAReadError_storesNothing(boolean hasVersions) throws IOException {
         List<String> lines = new ArrayList<>(List.of(lineOfTrimmedStream(hasVersions)));
         IntStream.range(0, 50).forEach(version -> lines.add(versionedLine(version, version)));
         ByteArrayOutputStream gzip = new ByteArrayOutputStream();
@@ -111,20 +109,21 @@ final class ImportAfterTrimTest {
         CommandLineResult run = importFrom(truncated, /* isPipe= */ true);
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("waits for the end", "cannot be read from");
-        assertThat(target.payloads("s")).as(run.err()).hasSize(50);
+        assertThat(run.err()).contains("cannot be read from");
+        assertThat(target.payloads("s")).as(run.err()).isEmpty();
     }
 
     @Test
-    void pipe_storesTheSnapshotsBeforeABadLine() throws IOException {
+    void pipedExportWithABadLine_storesNothing() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);
         List<String> lines = new ArrayList<>(Files.readAllLines(export()));
         lines.add("{malformed");
 
         assertThat(pipe(lines).exitCode()).isOne();
+        assertThat(target.payloads("s")).isEmpty();
 
-        assertThat(target.snapshots("s")).containsExactly("ab");
+        assertThat(target.snapshots("s")).isEmpty();
     }
 
     @Test
@@ -146,7 +145,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void waitingPipe_isStoredUpToAConflictingVersion() throws IOException {
+    void shortPipeWithAConflictingVersion_storesNothing() throws IOException {
         CommandLineResult run =
                 pipe(
                         List.of(
@@ -156,17 +155,17 @@ final class ImportAfterTrimTest {
                                 versionedLine(1, 1)));
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("line 3: version 0 does not follow");
-        assertThat(target.payloads("s")).containsExactly("0");
+        assertThat(run.err()).contains("line 3: version 0 of stream s follows version 0");
+        assertThat(target.payloads("s")).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void tombstones_applyToTheWaitingLinesOfAPipe(boolean startsWithVersion) throws IOException {
+    void tombstones_applyToTheEarlierLinesOfAPipe(boolean startsWithVersion) throws IOException {
         List<String> lines = eventsAndTheirTombstones();
         lines.addFirst(lineOfTrimmedStream(startsWithVersion));
 
-        assertThat(succeeds(pipe(lines)).err())
+        assertThat(succeeds(pipe(lines, "--renumber")).err())
                 .contains("omitted the contents of 2 lines")
                 .doesNotContain("already stored");
 
@@ -174,26 +173,14 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void tombstonesAfterStoredLinesOfAPipe_areReportedWithARemedy() throws IOException {
-        List<String> lines = eventsAndTheirTombstones();
-
-        assertThat(succeeds(pipe(lines)).err())
-                .contains("repeat the import with --erase", "remove them with ETRIM");
-        assertThat(target.payloads("s")).containsExactly("a", "secret", "c");
-
-        succeeds(pipe(lines, "--erase"));
-        assertThat(target.payloads("s")).containsExactly("a", "", "c");
-    }
-
-    @Test
-    void missingEarlierLine_isAppended_ifStreamWasNeverTrimmed() throws IOException {
+    void missingEarlierLine_isRejected_ifStreamWasNeverTrimmed() throws IOException {
         target.append("other", "x", START_MILLIS);
         target.call("ETRIM", "other", "ALL");
         succeeds(target.importFrom(write("prices", 1, 3)));
 
-        succeeds(target.importFrom(write("prices", 0, 3)));
+        assertThat(target.importFrom(write("prices", 0, 3)).exitCode()).isOne();
 
-        assertThat(target.payloads("s")).containsExactly("1", "2", "0");
+        assertThat(target.payloads("s")).containsExactly("1", "2");
     }
 
     @Test
@@ -224,7 +211,8 @@ final class ImportAfterTrimTest {
         }
         trimTarget(hasOlderEvent ? 1 : 0);
 
-        assertRejected(target.importFrom(file), "--append-older");
+        assertThat(target.importFrom(file).err())
+                .contains("--append-older", "nothing was imported");
 
         succeeds(target.importFrom(write("newer", 7, 8)));
         assertThat(target.payloads("s")).contains("7").doesNotContain("expired");
@@ -307,7 +295,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void importFromPipe_storesOnlySnapshotsWhoseVersionsMatch() throws IOException {
+    void pipedExportOfATrimmedStream_needsRenumbering() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);
         appendToSource("c", "d", "e");
@@ -316,9 +304,9 @@ final class ImportAfterTrimTest {
         source.snapshot("whole", ++clock);
         Path file = export();
 
-        assertRejected(importFrom(file, /* isPipe= */ true), "Repeat the import with --renumber");
+        assertRejected(importFrom(file, /* isPipe= */ true), "--renumber");
         assertThat(target.snapshots("s")).isEmpty();
-        assertThat(target.snapshots("whole")).containsExactly("x");
+        assertThat(target.payloads("whole")).isEmpty();
 
         succeeds(importFrom(file, /* isPipe= */ true, "--renumber"));
         assertThat(target.state("s")).isEqualTo("abcde");
@@ -346,8 +334,9 @@ final class ImportAfterTrimTest {
         source.snapshot("s", ++clock);
         appendToSource("c");
 
-        assertRejected(target.importFrom(export()), "--renumber");
-        succeeds(target.importFrom(export(), "--renumber"));
+        assertThat(target.importFrom(export()).err()).contains("--ignore-versions");
+        assertRejected(target.importFrom(export(), "--ignore-versions"), "--renumber");
+        succeeds(target.importFrom(export(), "--ignore-versions", "--renumber"));
 
         assertThat(target.state("s")).isEqualTo("abc");
     }
@@ -362,7 +351,7 @@ final class ImportAfterTrimTest {
         Files.write(
                 both, Files.readAllLines(export("--prefix", "$erased")), StandardOpenOption.APPEND);
 
-        succeeds(target.importFrom(both));
+        succeeds(target.importFrom(both, "--renumber"));
 
         assertThat(target.payloads("s")).containsExactly("", "c");
         assertThat(target.snapshots("s")).containsExactly("");
@@ -400,7 +389,7 @@ final class ImportAfterTrimTest {
         target.append("s", "a", START_MILLIS);
         target.append("s", "newer", START_MILLIS + TransferServerFixture.CENTURY_MILLIS);
 
-        succeeds(target.importFrom(export(), "--erase"));
+        succeeds(target.importFrom(export(), "--erase", "--keep-deleted"));
 
         assertThat(target.payloads("s")).containsExactly("", "newer");
     }

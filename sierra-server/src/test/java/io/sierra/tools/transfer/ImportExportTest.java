@@ -106,27 +106,22 @@ final class ImportExportTest {
         }
 
         assertThat(importFile(january).out()).contains("9 new, 0 already there");
-        assertThat(importFile(february).out()).contains("9 new, 0 already there");
-        assertThat(importFile(january).out()).contains("0 new, 9 already there");
+        assertThat(importFile(february).out()).contains("0 new, 9 already there");
         assertThat(importFile(packed).out()).contains("0 new, 9 already there");
         assertThat(importFile(packed, "--source", "März").out()).contains("9 new");
         assertThat(importFile(january, "--source", "März").out()).contains("0 new");
     }
 
-    /** The expected ids are those that releases without source names derived from these lines. */
+    /** The expected ids are those that earlier releases derived from these lines. */
     @Test
-    void import_startedByOlderRelease_keepsLegacyEventIds() throws Exception {
+    void import_withASource_keepsTheIdsOfEarlierReleases() throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"N\"}";
         String id = "f606dfb5-d8a4-82b0-a5cb-0fc2436d0947";
         importFile(write(line.replace("}", ",\"event_id\":\"" + id + "\"}")));
 
-        CommandLineResult run = importFile(write(line("first", 0), line, line));
-
-        assertThat(run.out()).contains("3 new");
-        importFile(write(line, line));
-        CommandLineResult again = importFile(write(line, line));
-        assertThat(again.out()).contains("0 new, 2 already there");
-        assertThat(again.err()).contains("older release", "--source WORD");
+        assertThat(importFile(write(line, line)).err()).contains("--source", "before 0.11.0");
+        assertThat(importFile(write(line, line), "--source=").out())
+                .contains("1 new, 1 already there");
         assertThat(server.events().getLast().id())
                 .hasToString("51aa8487-ca8d-81cb-a5cb-2f29c11d9c52");
     }
@@ -276,8 +271,7 @@ final class ImportExportTest {
         assertOrderIsThatOf(line("a", 0), line("a", 1), line("a", 2));
         // The derived ids must equal those of the same lines without BOMs and CRs.
         Path plain = write(line("a", 0), line("a", 1), line("a", 2));
-        assertThat(importFile(plain, "--source", "EVENTS.JSONL").out())
-                .contains("0 new, 3 already there");
+        assertThat(importFile(plain).out()).contains("0 new, 3 already there");
     }
 
     @Test
@@ -530,7 +524,8 @@ final class ImportExportTest {
         try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
             assertThat(in.readAllBytes()).asString().contains("\"stream\":\"a\"");
         }
-        assertThat(importFile(file).out()).contains("1 already there");
+        CommandLineResult again = importFile(file);
+        assertThat(again.out()).as(again.err()).contains("1 already there");
     }
 
     @Test

@@ -130,7 +130,7 @@ final class ImportPartitionKeyTest {
                         erasure(stream, 0).replace("'name'", key + position(2, 3) + ",'name'"),
                         erasure(stream, 1).replace("'name'", key + position(2, 4) + ",'name'"));
 
-        CommandLineResult run = server.importFrom(file, "--erase");
+        CommandLineResult run = server.importFrom(file, "--erase", "--ignore-versions");
 
         assertThat(read(stream, keyOf(stream), "payload")).containsExactly("a", "b", "", "y");
         assertThat(run.exitCode()).as(run.err()).isZero();

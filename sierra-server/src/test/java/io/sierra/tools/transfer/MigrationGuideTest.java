@@ -149,7 +149,7 @@ final class MigrationGuideTest {
                         ('twice', 1, false), ('compacted', 1, true), ('compacted', 3, true), ('compacted', 9, false)
                         """);
 
-        try (TransferServerFixture server = migrate(url)) {
+        try (TransferServerFixture server = migrate(url, "--renumber")) {
             assertThat(server.payloads("continued")).containsExactly("1", "2");
             assertThat(server.payloads("twice:archived:archived")).containsExactly("3");
             assertThat(server.payloads("twice:archived")).containsExactly("4");
@@ -256,10 +256,10 @@ final class MigrationGuideTest {
         return url;
     }
 
-    private TransferServerFixture migrate(String url) throws Exception {
+    private TransferServerFixture migrate(String url, String... options) throws Exception {
         export(url, query());
         TransferServerFixture server = new TransferServerFixture(directory.resolve("store"), false);
-        CommandLineResult result = server.importFrom(directory.resolve("events.csv"));
+        CommandLineResult result = server.importFrom(directory.resolve("events.csv"), options);
         if (result.exitCode() != 0) {
             server.close();
             throw new AssertionError(result.err());

@@ -44,16 +44,18 @@ final class PartialImportTest {
 
     @ParameterizedTest
     @CsvSource({"a c,a b c,acb", "b c,a b c,bca", "a c e,a b c d e,acebd"})
-    void lineThatIsStoredAfterLaterLines_isReported(String first, String second, String stored)
-            throws IOException {
-        load(events(first));
+    void lineThatWouldFollowLaterLines_isAppendedOnlyOnRequest(
+            String first, String second, String stored) throws IOException {
+        load(events(first), "--source=s");
 
-        assertThat(load(events(second))).contains("not in the order of the file");
+        assertThat(server.importFrom(write(events(second)), "--source=s").err())
+                .contains("but the later line", "nothing was imported");
+        load(events(second), "--source=s", "--ignore-versions");
         assertThat(String.join("", server.payloads(STREAM))).isEqualTo(stored);
     }
 
     @ParameterizedTest
-    @CsvSource({"a b,a b c", "a x,a b", "0a 1b,0a 1b 2c 0a 1b 2c 3d", "0a 1b,2c 3d 2c"})
+    @CsvSource({"a b,a b c", "a x,b a", "0a 1b,0a 1b 2c 0a 1b 2c 3d", "0a 1b,2c 3d 2c"})
     void repeatedLinesAndOtherEvents_areNotReported(String first, String second)
             throws IOException {
         load(events(first));
@@ -68,7 +70,14 @@ final class PartialImportTest {
                 new RejectingProxy(
                         server.address(), "INVALIDARG no", command -> command.contains("b"))) {
             for (int run = 0; run < 2; run++) {
-                assertThat(proxy.run(directory, "import", file.toString(), "--skip-bad").exitCode())
+                assertThat(
+                                proxy.run(
+                                                directory,
+                                                "import",
+                                                file.toString(),
+                                                "--skip-bad",
+                                                "--renumber")
+                                        .exitCode())
                         .isZero();
             }
         }
@@ -76,18 +85,21 @@ final class PartialImportTest {
         CommandLineResult run = server.importFrom(write(events("5a 6b 7c 8d")));
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("line 3: version 6 of stream s", "--ignore-versions");
+        assertThat(run.err()).contains("line 2: version 6 of stream s", "--ignore-versions");
         assertThat(server.payloads(STREAM)).containsExactly("a", "c");
-        assertThat(load(events("5a 6b 7c"), "--ignore-versions"))
-                .contains("not in the order of the file");
+        load(events("5a 6b 7c"), "--ignore-versions");
         assertThat(server.payloads(STREAM)).containsExactly("a", "c", "b");
     }
 
     @Test
-    void exportsInTheWrongOrder_areReported() throws IOException {
-        load(events("2c"));
+    void exportsInTheWrongOrder_areRejected() throws IOException {
+        assertThat(server.importFrom(write(events("2c"))).err()).contains("--renumber");
+        assertThat(server.payloads(STREAM)).isEmpty();
+        load(events("2c"), "--renumber");
 
-        assertThat(load(events("0a 1b"))).contains("2 events received higher versions");
+        assertThat(server.importFrom(write(events("0a 1b")), "--renumber").err())
+                .contains("version 0 of stream s does not fit");
+        assertThat(server.payloads(STREAM)).containsExactly("c");
     }
 
     @ParameterizedTest
@@ -119,9 +131,11 @@ final class PartialImportTest {
 
     @Test
     void erasureOfARenumberedEventFromAnEarlierFile_isReported() throws IOException {
-        assertThat(load(events("2c 3d") + erasure(1), "--erase")).doesNotContain("EERASE");
+        assertThat(load(events("2c 3d") + erasure(1), "--erase", "--renumber"))
+                .doesNotContain("EERASE");
 
-        assertThat(load(events("4e") + erasure(2), "--erase")).contains("line 2", "EERASE");
+        assertThat(load(events("4e") + erasure(2), "--erase", "--renumber"))
+                .contains("line 2", "EERASE");
         assertThat(server.payloads(STREAM)).containsExactly("c", "d", "e");
     }
 
@@ -138,20 +152,21 @@ final class PartialImportTest {
     void erasureOfAVersionThatTwoEventsHave_isRejected() throws IOException {
         Path file = write(events("0a 0x 1y") + erasure(1) + erasure(0));
 
-        CommandLineResult run = server.importFrom(file, "--erase");
+        CommandLineResult run = server.importFrom(file, "--erase", "--ignore-versions");
 
         assertThat(server.payloads(STREAM)).containsExactly("a", "x", "");
         assertThat(run.exitCode()).isOne();
         assertThat(run.err()).contains("line 5", "different events");
 
         server.call("EERASE", STREAM, 1, 1);
-        assertThat(server.importFrom(file, "--erase", "--skip-bad").exitCode()).isZero();
+        assertThat(server.importFrom(file, "--erase", "--ignore-versions", "--skip-bad").exitCode())
+                .isZero();
         assertThat(server.payloads(STREAM)).containsExactly("a", "", "");
     }
 
     @Test
     void snapshotOfAVersionThatTwoEventsHave_isSkipped() throws IOException {
-        assertThat(load(events("0a 0x") + snapshot(0, "x"), "--renumber"))
+        assertThat(load(events("0a 0x") + snapshot(0, "x"), "--renumber", "--ignore-versions"))
                 .contains("1 snapshots were skipped");
 
         assertThat(server.state(STREAM)).isEqualTo("ax");

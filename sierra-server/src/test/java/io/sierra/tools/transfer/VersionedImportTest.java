@@ -99,7 +99,7 @@ final class VersionedImportTest {
         for (Source next : Source.values()) {
             nextStream();
             source = next;
-            load(first, "--skip-bad");
+            load(first, "--skip-bad", "--renumber");
             CommandLineResult run = load(second, "--skip-bad");
 
             assertThat(run.exitCode()).as("%s: %s", source, run.err()).isZero();
@@ -123,7 +123,7 @@ final class VersionedImportTest {
         for (Source next : Source.values()) {
             nextStream();
             source = next;
-            load(first, "--skip-bad");
+            load(first, "--skip-bad", "--renumber");
             String before = stored();
             CommandLineResult run = load(second);
 
@@ -152,8 +152,8 @@ final class VersionedImportTest {
         for (Source next : Source.values()) {
             nextStream();
             source = next;
-            load(lines, "--skip-bad");
-            load(lines, "--skip-bad");
+            load(lines, "--skip-bad", "--renumber");
+            load(lines, "--skip-bad", "--renumber");
 
             assertThat(stored()).as(source.name()).isEqualTo(stored);
         }
@@ -167,27 +167,52 @@ final class VersionedImportTest {
         "6a 7b 8c, 7b, abc",
         "6a 7b 8c, 7x 8c 9d, ",
         "1a 2! 3c 4d, 3c 4d 5e, acde",
-        "1f 2g/1x 2y, 1x 2y 3z, fgxyz",
         "0a 1b, 2b 3c, abbc"
     })
-    void fileThatMayOverlap_isImportedCorrectlyOrRejected(
+    void fileThatOverlaps_addsOnlyItsNewLines_orIsRejected(
             String earlier, String lines, String correct) throws IOException {
-        for (Source next : List.of(Source.CHANGING, Source.CHANGING_WITH_TIMES)) {
-            if (correct == null && next == Source.CHANGING) {
-                continue; // looks like new events
-            }
+        for (Source next : Source.values()) {
             nextStream();
             source = next;
-            for (String file : earlier.split("/", -1)) {
-                assertThat(load(file, "--skip-bad").exitCode()).isZero();
-            }
+            assertThat(load(earlier, "--skip-bad", "--renumber").exitCode()).isZero();
             String before = stored();
+
             CommandLineResult run = load(lines);
 
-            assertThat(stored())
-                    .as(source.name())
-                    .isEqualTo(run.exitCode() == 0 ? correct : before);
-            assertThat(run.exitCode() == 0 || run.err().contains("may be stored or new")).isTrue();
+            assertThat(run.exitCode())
+                    .as("%s: %s", source, run.err())
+                    .isEqualTo(correct == null ? 1 : 0);
+            assertThat(stored()).as(source.name()).isEqualTo(correct == null ? before : correct);
+        }
+    }
+
+    /** The ids of an import with a source record no versions, so only the contents can tell. */
+    @ParameterizedTest
+    @CsvSource({
+        "1a 2b, 1a 2b 1a 3c, abc",
+        "0a 1b 2c, 1b 2c 3d, abcd",
+        "1a 2b 3c, 2b 3c 4d, abcd",
+        "1a 5b, 1a 5b 9c, abc",
+        "1a 2b, 3c, abc",
+        "0a 1b, 2c, abc",
+        "1a 2b 3c, 3c 4d, ",
+        "1a 5b 9c, 5b 9c, ",
+        "1a 2b 3c, 1a 2x 3c 4d, "
+    })
+    void linesOfAnImportWithASource_areRecognizedByContents_orRejected(
+            String earlier, String lines, String correct) throws IOException {
+        for (Source next : List.of(Source.CHANGING, Source.CHANGING_WITH_TIMES)) {
+            nextStream();
+            source = next;
+            load(earlier, "--source=events.csv");
+            String before = stored();
+
+            CommandLineResult run = load(lines);
+
+            assertThat(run.exitCode())
+                    .as("%s: %s", source, run.err())
+                    .isEqualTo(correct == null ? 1 : 0);
+            assertThat(stored()).as(source.name()).isEqualTo(correct == null ? before : correct);
         }
     }
 
@@ -201,26 +226,28 @@ final class VersionedImportTest {
     void timestamps_showWhetherALineIsStored(String first, String second, String stored)
             throws IOException {
         source = Source.CHANGING_WITH_TIMES;
-        load(first);
+        load(first, "--renumber");
 
         assertThat(load(second).exitCode()).isZero();
         assertThat(stored()).isEqualTo(stored);
     }
 
-    @ParameterizedTest
-    @CsvSource({"'Closed,2,', abbc", "'N,1,a', abc"})
-    void otherStream_showsWhereTheSourceStartsCounting(String row, String stored)
-            throws IOException {
+    @Test
+    void otherStream_showsThatTheSourceCountsFromOne() throws IOException {
         String other = "other-" + streams;
-        String header = "stream,name,stream_version,payload\n";
-        server.call("EAPPEND", other, "N", "PAYLOAD", "a");
-        server.call("EAPPEND", other, "N", "PAYLOAD", "b");
-        load("0a 1b");
-        String rows = "%1$s,N,2,b\n%1$s,N,3,c\n%2$s,%3$s".formatted(stream(), other, row);
+        for (String stream : List.of(stream(), other)) {
+            server.call("EAPPEND", stream, "N", "PAYLOAD", "a");
+            server.call("EAPPEND", stream, "N", "PAYLOAD", "b");
+        }
+        Path file = directory.resolve("delta.csv");
+        String rows =
+                "stream,name,stream_version,payload\n%1$s,N,2,b\n%1$s,N,3,c\n".formatted(stream());
 
-        server.importFrom(Files.writeString(directory.resolve("delta.csv"), header + rows));
+        assertThat(server.importFrom(Files.writeString(file, rows)).err())
+                .contains("may be stored or new");
+        server.importFrom(Files.writeString(file, rows + other + ",N,1,a"));
 
-        assertThat(stored()).isEqualTo(stored);
+        assertThat(stored()).isEqualTo("abc");
     }
 
     @Test
@@ -235,8 +262,9 @@ final class VersionedImportTest {
                         command -> {
                             if (command.getFirst().equals("ESVER")
                                     && command.contains(stream())
-                                    && ++reads[0] == 2) {
-                                assertThatCode(() -> load("1a 2b 3c")).doesNotThrowAnyException();
+                                    && ++reads[0] == 1) {
+                                assertThatCode(() -> load("1a 2b 3c", "--source=other"))
+                                        .doesNotThrowAnyException();
                             }
                             return false;
                         })) {
@@ -279,19 +307,16 @@ final class VersionedImportTest {
     }
 
     @Test
-    void userWithoutEscan_importsWithAWarning() throws IOException {
+    void userWithoutEscan_mustWaiveTheComparison() throws IOException {
         load("1a 2b");
         try (RejectingProxy proxy =
                 new RejectingProxy(
                         server.address(), "NOPERM no", command -> command.contains("ESCAN"))) {
-            assertThat(
-                            proxy.run(
-                                            directory,
-                                            "import",
-                                            write("3c").toString(),
-                                            "--map=payload=data")
-                                    .err())
-                    .contains("+escan");
+            String file = write("3c").toString();
+            assertThat(proxy.run(directory, "import", file, "--map=payload=data").err())
+                    .contains("+escan", "--ignore-versions");
+            assertThat(stored()).isEqualTo("ab");
+            proxy.run(directory, "import", file, "--map=payload=data", "--ignore-versions");
         }
         assertThat(stored()).isEqualTo("abc");
     }
@@ -318,14 +343,18 @@ final class VersionedImportTest {
 
     @ParameterizedTest
     @CsvSource({"0a, 0x 1y", "1a, 1x 2y", "1a 2b, 1x 2y"})
-    void otherSource_isAppendedWithAWarning(String first, String second) throws IOException {
-        source = Source.PLAIN;
-        load(first);
-        String before = stored();
+    void secondFileThatStartsTheStream_isRejected(String first, String second) throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load(first);
+            String before = stored();
 
-        assertThat(load(second, "--source=other").err()).contains("other events");
-        assertThat(load(second + " 3z", "--source=other").exitCode()).isZero();
-        assertThat(stored()).isEqualTo(before + "xyz");
+            CommandLineResult run = load(second, "--source=other");
+
+            assertThat(run.exitCode()).as(source.name()).isOne();
+            assertThat(stored()).isEqualTo(before);
+        }
     }
 
     @Test
@@ -342,8 +371,9 @@ final class VersionedImportTest {
     void identicalEvents_areNeverDroppedSilently() throws IOException {
         load("0a 1a");
 
-        assertThat(load("2a").err()).contains("may be stored or new");
-        assertThat(load("0a 1a 2a").out()).contains("1 new, 2 already there");
+        assertThat(load("1a").out()).contains("0 new, 1 already there");
+        assertThat(load("2a").out()).contains("1 new");
+        assertThat(load("0a 1a 2a").out()).contains("0 new, 3 already there");
         assertThat(stored()).isEqualTo("aaa");
 
         nextStream();
@@ -400,7 +430,7 @@ final class VersionedImportTest {
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
     void pipe_isCheckedLikeAFile() throws Exception {
-        load("1! 2b", "--skip-bad");
+        load("1! 2b", "--skip-bad", "--renumber");
 
         assertThat(pipe(Files.readString(write("1a 2b 3c"))).exitCode()).isEqualTo(1);
         assertThat(stored()).isEqualTo("b");
@@ -448,38 +478,47 @@ final class VersionedImportTest {
         assertThat(server.lastVersion(fresh)).isEqualTo(count - exitCode);
     }
 
-    @ParameterizedTest
-    @CsvSource({"6a 7b 8c, 7x 8c 9d", "1a 3c 4d, 4d 5e", "3a 4b 5c 6d, 5c", "3a 4b 5c 6d, 4b"})
-    void overlapThatLooksLikeNewEvents_getsAWarning(String first, String second)
-            throws IOException {
-        load(first);
-        assertThat(load(second).err()).contains("such lines are stored twice");
-    }
-
     @Test
-    void correctedLineThatLooksLikeTheNextVersion_getsAWarningForItsTimestamp() throws IOException {
-        source = Source.CHANGING_WITH_TIMES;
-        load("1a 3x");
+    void lineThatIsNotNewerThanTheLastEvent_needsAKnownVersion() throws IOException {
+        String header = "stream,name,stream_version,payload,event_id,timestamp\n";
+        String row = stream() + ",N,%d,%s,%s,2024-05-0%dT00:00Z\n";
+        String second = row.formatted(1, "b", UUID.randomUUID(), 5);
+        String third = row.formatted(2, "c", UUID.randomUUID(), 4);
+        Path file = directory.resolve("clock.csv");
+        server.importFrom(
+                Files.writeString(
+                        file, header + row.formatted(0, "a", UUID.randomUUID(), 1) + second));
 
-        assertThat(load("3b").err()).contains("correct an earlier import");
-        assertThat(load("4c").err()).doesNotContain("correct an earlier import");
+        assertThat(server.importFrom(Files.writeString(file, header + third)).err())
+                .contains("include that event in the file");
+        assertThat(stored()).isEqualTo("ab");
+        server.importFrom(Files.writeString(file, header + second + third));
+        assertThat(stored()).isEqualTo("abc");
     }
 
     @Test
     void lineThatEqualsAnEventAfterAGap_isNotDroppedSilently() throws IOException {
         load("0a 1b");
 
-        assertThat(load("0a 2b").err()).contains("counts as already there");
-        assertThat(load("0a 1b 2b").err()).doesNotContain("counts as already there");
+        assertThat(load("0a 2b").exitCode()).isOne();
+        assertThat(load("0a 1b 2b").exitCode()).isZero();
         assertThat(stored()).isEqualTo("abb");
     }
 
     @Test
-    void correctedFirstLineThatEqualsALaterEvent_getsAWarning() throws IOException {
-        load("1! 2a 3b", "--skip-bad");
+    void correctedFirstLineThatEqualsALaterEvent_isRejected() throws IOException {
+        load("1! 2a 3b", "--skip-bad", "--renumber");
 
-        assertThat(load("1b 2a 3b").err()).contains("counts as already there", "--verify");
+        assertThat(load("1b 2a 3b").err()).contains("nothing was imported");
         assertThat(load("1b 2a 3b", "--verify").err()).contains("line 2: the store has no event");
+    }
+
+    @Test
+    void streamThatLacksItsFirstVersions_needsRenumbering() throws IOException {
+        assertThat(load("2b 3c").err()).contains("--renumber", "nothing was imported");
+        assertThat(load("2b 3c", "--renumber").exitCode()).isZero();
+        assertThat(load("1a").err()).contains("nothing was imported");
+        assertThat(stored()).isEqualTo("bc");
     }
 
     /** Each export has the whole stream so far, with one line that may be invalid or edited. */
@@ -537,35 +576,30 @@ final class VersionedImportTest {
 
     @ParameterizedTest
     @CsvSource({"1a 2! 3c, 2b, acb", "0a 1! 2c, 1b, acb", "1a 2! 3c 4d, 2b, acdb"})
-    void fileOfOnlyCorrectedLines_isAppendedWithAWarning(String first, String second, String stored)
-            throws IOException {
-        for (Source next : Source.values()) {
+    void fileOfOnlyCorrectedLines_isAppendedOnlyOnRequest(
+            String first, String second, String stored) throws IOException {
+        for (Source next : List.of(Source.PLAIN, Source.CHANGING, Source.CHANGING_WITH_TIMES)) {
             nextStream();
             source = next;
             load(first, "--skip-bad");
 
             assertThat(load(second).err())
                     .as(source.name())
-                    .contains("other events", "correct an earlier import");
+                    .contains("--ignore-versions", "nothing was imported");
+            assertThat(load(second, "--ignore-versions").exitCode()).isZero();
             assertThat(stored()).isEqualTo(stored);
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"--skip-bad, true", "--ignore-versions, false"})
+    @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
-    void pipeThatBeginsWithoutAVersion_warnsThatItIsNotCompared(
-            String option, boolean warns, @TempDir Path store) throws Exception {
-        try (TransferServerFixture own = new TransferServerFixture(store, false)) {
-            own.importFrom(write("1a 2b"), "--map=payload=data");
-            List<String> rows = new ArrayList<>(Files.readAllLines(write("3c")));
-            rows.add(1, "unversioned,,N,x,,,");
+    void pipeThatBeginsWithoutAVersion_isComparedWithTheStore() throws Exception {
+        load("1a 2b");
+        List<String> rows = new ArrayList<>(Files.readAllLines(write("2x")));
+        rows.add(1, "unversioned,,N,x,,,");
 
-            CommandLineResult run = pipe(own, out -> rows.forEach(out::println), option);
-
-            assertThat(run.out()).contains("2 new");
-            assertThat(run.err().contains("not compared")).as(run.err()).isEqualTo(warns);
-        }
+        assertThat(pipe(out -> rows.forEach(out::println)).exitCode()).isOne();
+        assertThat(stored()).isEqualTo("ab");
     }
 
     @ParameterizedTest
@@ -616,7 +650,7 @@ final class VersionedImportTest {
 
     /** If the source counts from 1, the first line is the last trimmed event. */
     @ParameterizedTest
-    @CsvSource({"2, 2c 3d 4e, 0a 1b 2c 3d 4e, --skip-bad, cd", "0, 4e, 4e, --append-older, ''"})
+    @CsvSource({"2, 1b 2x 3d 4e, 0a 1b 2c 3d 4e, --skip-bad, cd", "0, 4e, 4e, --append-older, ''"})
     void firstLineThatMayHaveBeenTrimmed_isRejected(
             int kept,
             String lines,
@@ -626,7 +660,7 @@ final class VersionedImportTest {
             @TempDir Path store)
             throws IOException {
         try (TransferServerFixture own = new TransferServerFixture(store, false)) {
-            own.importFrom(write("0a 1b 2c 3d"), "--map=payload=data");
+            own.importFrom(write("0a 1b 2c 3d"), "--map=payload=data", "--source=events.csv");
             own.call("ETRIM", stream(), "KEEP", kept);
 
             assertThat(own.importFrom(write(lines), "--map=payload=data").err())

@@ -107,6 +107,11 @@ public final class InterruptiblePipeInput extends InputStream {
         }
     }
 
+    /** Returns true if the producer has closed the pipe. */
+    public boolean hasEnded() {
+        return hasEnded;
+    }
+
     private boolean isStopping() {
         return exitHook.getState() != Thread.State.NEW;
     }

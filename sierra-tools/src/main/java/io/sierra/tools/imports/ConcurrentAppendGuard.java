@@ -1,13 +1,10 @@
 package io.sierra.tools.imports;
 
-import io.sierra.client.resp.RespValue;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,30 +50,6 @@ final class ConcurrentAppendGuard {
         }
     }
 
-    /** Returns true if the stream was compared, or was created by this import. */
-    boolean knows(long hash) {
-        return ends.containsKey(hash);
-    }
-
-    /** Returns true if a line's stream has events that this import has not stored. */
-    boolean followsOtherEvents(List<ImportBatch.Item> items, ReconnectingClient link)
-            throws IOException {
-        Map<Long, List<Object>> commands = new HashMap<>();
-        items.stream()
-                .map(ImportBatch.Item::event)
-                .filter(options::checksVersionOf)
-                .forEach(
-                        line -> commands.put(line.streamHash(), line.streamRef().command("ESVER")));
-        Iterator<RespValue> replies =
-                link.callAll(List.copyOf(commands.values()), "NOPERM").iterator();
-        for (long hash : commands.keySet()) {
-            if (replies.next() instanceof RespValue.Int(long last) && last >= ends.get(hash)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Throws if another writer has appended after the comparison. */
     void check(List<ImportBatch.Item> items, Map<StreamRef, Long> versions, ReconnectingClient link)
             throws IOException {
@@ -100,9 +73,7 @@ final class ConcurrentAppendGuard {
     }
 
     private boolean isGuarded(ImportBatch.Item item) {
-        return item.hasDerivedId()
-                && options.checksVersionOf(item.event())
-                && prescan.includes(item.location());
+        return options.checksVersionOf(item.event());
     }
 
     private boolean hasGrown(ImportBatch.Item item, Map<StreamRef, Long> versions) {

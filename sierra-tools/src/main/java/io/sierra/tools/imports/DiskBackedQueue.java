@@ -18,7 +18,6 @@ final class DiskBackedQueue implements AutoCloseable {
     private @Nullable TempFile file;
     private @Nullable DataOutputStream out;
     private @Nullable DataInputStream in;
-    private long added;
     private long size;
 
     void add(ImportBatch.Item item) throws IOException {
@@ -27,7 +26,6 @@ final class DiskBackedQueue implements AutoCloseable {
         } catch (IOException e) {
             throw TempFile.failure(e);
         }
-        added++;
         size++;
     }
 
@@ -90,12 +88,6 @@ final class DiskBackedQueue implements AutoCloseable {
             items.add(item);
         }
         return items;
-    }
-
-    /** Puts back all lines that were taken. */
-    void rewind() {
-        in = null;
-        size = added;
     }
 
     private static ImportBatch.Item read(DataInputStream in) throws IOException {

@@ -10,13 +10,19 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Objects;
 import java.util.UUID;
 import org.agrona.collections.Long2LongHashMap;
 
 /**
- * Generates deterministic event ids for lines that have none. An id is derived from the source
- * name, the line's contents and the number of identical lines before it, so importing the same file
- * again adds nothing.
+ * Generates deterministic event ids for lines that have none. An id is derived from {@code
+ * --source}, the line's contents and the number of identical lines before it, so importing the same
+ * lines again adds nothing, whatever the file is called.
+ *
+ * <p>Without a source, a line with a version gets a {@link VersionedEventId}, which depends only on
+ * the imported fields. Without a source, a version or a time, the first line of each stream gets an
+ * id that it would not have in any other place. A file that begins with the last lines of another
+ * file therefore does not look like a part of that file.
  *
  * <p>Each line takes 16 bytes of memory. Different lines whose hashes collide share an occurrence
  * counter. That changes their ids, but the ids remain distinct and reproducible.
@@ -24,42 +30,75 @@ import org.agrona.collections.Long2LongHashMap;
 final class EventIdGenerator {
     private static final int ENTRY_BYTES = 2 * Long.BYTES;
 
+    /** Replaces the number of identical lines for the first line of a stream. */
+    private static final long FIRST_OF_STREAM = -1;
+
+    private final ImportOptions options;
     private final byte[] source;
     private final PartitionKeyRule keyRule;
     private final Long2LongHashMap occurrences = new Long2LongHashMap(0);
     private final MessageDigest sha256 = newSha256();
 
-    /**
-     * Creates a generator for one file. The {@code source} name distinguishes identical lines in
-     * different files; an empty name gives the ids of older releases.
-     */
-    EventIdGenerator(String source, PartitionKeyRule keyRule) {
-        this.source = source.getBytes(StandardCharsets.UTF_8);
+    /** Creates a generator for one pass over a file. */
+    EventIdGenerator(ImportOptions options, PartitionKeyRule keyRule) {
+        this.options = options;
+        this.source =
+                Objects.requireNonNullElse(options.source(), "").getBytes(StandardCharsets.UTF_8);
         this.keyRule = keyRule;
     }
 
-    /**
-     * Returns the id for a line (without terminator); throws if the heap is too small.
-     *
-     * @param isUnique true if an identical line is the same event, because it has the same version
-     */
-    UUID of(EventLine event, ChunkedBuffer line, boolean isUnique) {
+    /** Returns the id for a line (without terminator); throws if the heap is too small. */
+    UUID of(EventLine event, ChunkedBuffer line) {
         sha256.update(event.streamId().utf8());
         sha256.update((byte) 0); // separator: no stream id contains a zero byte
-        line.addTo(sha256);
+        boolean recordsVersion = event.streamVersion() >= 0 && options.source() == null;
+        if (recordsVersion) {
+            addFields(event);
+        } else {
+            line.addTo(sha256);
+        }
         byte[] content = sha256.digest();
         long hash = ByteBuffer.wrap(content).getLong();
-        long occurrence = occurrences.get(hash);
-        if (!isUnique) {
-            if (occurrence == 0) {
-                requireHeapSpace();
-            }
-            occurrences.put(hash, occurrence + 1);
+        long occurrence;
+        if (options.checksVersionOf(event)) {
+            occurrence = 0; // an identical line has the same version, so it is the same event
+        } else if (options.isAnonymous(event) && count(event.streamHash()) == 0) {
+            occurrence = FIRST_OF_STREAM;
+        } else {
+            occurrence = count(hash);
         }
-
         sha256.update(content);
         sha256.update(ByteBuffer.allocate(Long.BYTES).putLong(occurrence).array());
-        return EventId.derive(sha256.digest(source), event.keyBy(keyRule).hash()).toUuid();
+        byte[] digest = sha256.digest(source);
+        int partitionHash = event.keyBy(keyRule).hash();
+        return recordsVersion
+                ? VersionedEventId.of(digest, event, partitionHash)
+                : EventId.derive(digest, partitionHash).toUuid();
+    }
+
+    private void addFields(EventLine event) {
+        byte[] name = event.name().getBytes(StandardCharsets.UTF_8);
+        sha256.update(
+                ByteBuffer.allocate(3 * Long.BYTES + 2 * Integer.BYTES)
+                        .putLong(event.streamHash())
+                        .putLong(event.streamVersion())
+                        .putLong(Objects.requireNonNullElse(event.timestampMillis(), -1L))
+                        .putInt(name.length)
+                        .putInt(event.payload().length)
+                        .array());
+        sha256.update(name);
+        sha256.update(event.payload());
+        sha256.update(event.metadata());
+    }
+
+    /** Counts a hash, and returns how often it was counted before. */
+    private long count(long hash) {
+        long before = occurrences.get(hash);
+        if (before == 0) {
+            requireHeapSpace();
+        }
+        occurrences.put(hash, before + 1);
+        return before;
     }
 
     /** Returns false if an application or the server has generated the id. */

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.storage.read.CheckpointStreamNaming;
+import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.format.ExportedCheckpoint;
 import java.io.IOException;
@@ -17,6 +18,15 @@ import java.util.UUID;
  */
 final class ForgedSystemEventDetector {
     private ForgedSystemEventDetector() {}
+
+    /** Throws if the line is such an event, which no stream of the target can take. */
+    static void reject(EventLine line) throws BadLineException {
+        if (isStray(line)) {
+            throw new BadLineException(
+                    "a client appended this event to the system stream %s; rename the stream in the file, or add --skip-bad to omit the line"
+                            .formatted(line.stream()));
+        }
+    }
 
     static boolean isStray(EventLine line) {
         if (!line.stream().startsWith("$")

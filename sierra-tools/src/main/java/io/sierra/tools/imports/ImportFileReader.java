@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -50,8 +49,6 @@ public final class ImportFileReader implements AutoCloseable {
     private static final int MAX_LINE_BYTES =
             (int) Math.min(Integer.MAX_VALUE / 2, HeapBudgetPlan.CURRENT.heapBytes() / 5 * 2);
 
-    private static final Pattern GZIP_SUFFIX = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
-
     /** Invalid UTF-8 within these first bytes rejects the file. Later, it rejects only its line. */
     private static final int ENCODING_CHECK_BYTES = 16;
 
@@ -59,7 +56,6 @@ public final class ImportFileReader implements AutoCloseable {
     private static final int MAX_NOTES = 50;
 
     private final String name;
-    private final @Nullable String source;
     private final CountingInputStream counting;
     private final InputStream text;
     private final RecordReader lines;
@@ -99,14 +95,12 @@ public final class ImportFileReader implements AutoCloseable {
 
     private ImportFileReader(
             String name,
-            @Nullable String source,
             InputStream raw,
             long lengthBytes,
             ImportOptions options,
             DateNormalizer dates)
             throws IOException {
         this.name = name;
-        this.source = source;
         this.lengthBytes = lengthBytes;
         counting = new CountingInputStream(raw);
         text = decompressed(new BufferedInputStream(counting));
@@ -143,26 +137,14 @@ public final class ImportFileReader implements AutoCloseable {
     static ImportFileReader open(Path file, ImportOptions options, DateNormalizer dates)
             throws IOException {
         return new ImportFileReader(
-                file.toString(),
-                sourceOf(file),
-                Files.newInputStream(file),
-                Files.size(file),
-                options,
-                dates);
+                file.toString(), Files.newInputStream(file), Files.size(file), options, dates);
     }
 
     /** Wraps an input stream of unknown length. */
     static ImportFileReader of(
             String name, InputStream in, ImportOptions options, DateNormalizer dates)
             throws IOException {
-        return new ImportFileReader(name, /* source= */ null, in, -1, options, dates);
-    }
-
-    /** Returns the source name for derived ids, or null for a pipe such as /dev/fd/63. */
-    private static @Nullable String sourceOf(Path file) {
-        return Files.isRegularFile(file)
-                ? GZIP_SUFFIX.matcher(String.valueOf(file.getFileName())).replaceFirst("")
-                : null;
+        return new ImportFileReader(name, in, -1, options, dates);
     }
 
     private static InputStream decompressed(BufferedInputStream in) throws IOException {
@@ -374,11 +356,6 @@ public final class ImportFileReader implements AutoCloseable {
         return new IOException(
                 "%s cannot be read from %s on: %s".formatted(name, place, cause.getMessage()),
                 cause);
-    }
-
-    /** Returns the file name without directory and {@code .gz}, or null if it is unknown. */
-    @Nullable String source() {
-        return source;
     }
 
     Location location() {

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.agrona.collections.Long2LongHashMap;
+import org.agrona.collections.LongHashSet;
 
 /**
  * What the validation pass learned about an import file: whether it has versions, snapshots,
@@ -18,6 +19,10 @@ final class ImportFileSummary {
 
     private final ImportTombstoneIndex tombstones = new ImportTombstoneIndex();
     private final Set<StreamRef> snapshots = new HashSet<>();
+    private final SourceTrims trims = new SourceTrims();
+    private final LongHashSet streamsWithDeadlines = new LongHashSet();
+    private final ImportOptions options;
+    private boolean hasAnonymousLines;
     private boolean hasCheckpoints;
     private boolean hasExportedEvents;
     private long lines;
@@ -29,12 +34,21 @@ final class ImportFileSummary {
     /** The versions of these lines in the store, only for streams with snapshots or erasures. */
     private final Long2LongHashMap positions = new Long2LongHashMap(-1);
 
+    ImportFileSummary(ImportOptions options) {
+        this.options = options;
+    }
+
     void add(ImportFileReader.Location location, EventLine event, PartitionKeyMapper keyMapper) {
         lines = location.lineNumber();
+        if (event.isDeadline()) {
+            streamsWithDeadlines.add(event.streamHash());
+            return;
+        }
+        hasAnonymousLines |= event.eventId() == null && options.isAnonymous(event);
         if (event.streamVersion() >= 0 && !event.isExported()) {
             lowestVersion = Math.min(lowestVersion, event.streamVersion());
         }
-        hasExportedEvents |= MissingEarlierEventCheck.appliesTo(event);
+        hasExportedEvents |= event.isExported();
         hasCheckpoints |= CheckpointStreamNaming.isCheckpoint(event.stream(), event.name());
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
@@ -43,6 +57,9 @@ final class ImportFileSummary {
                         || ErasureImporter.isExpiryTombstone(event))
                 && !ForgedSystemEventDetector.isStray(event)) {
             tombstones.add(location, event, keyMapper);
+            if (ErasureImporter.isExpiryTombstone(event)) {
+                trims.add(event, keyMapper);
+            }
         }
     }
 
@@ -58,9 +75,22 @@ final class ImportFileSummary {
         return lowestVersion != Long.MAX_VALUE;
     }
 
-    /** Returns 0 if a line has version 0, and otherwise 1. */
-    int versionBase() {
-        return lowestVersion == 0 ? 0 : 1;
+    /** Returns true if a line from another system has version 0. */
+    boolean hasVersionZero() {
+        return lowestVersion == 0;
+    }
+
+    /** Returns true if only its contents tell some line from other events. */
+    boolean hasAnonymousLines() {
+        return hasAnonymousLines;
+    }
+
+    SourceTrims trims() {
+        return trims;
+    }
+
+    boolean hasDeadlineOf(StreamRef stream) {
+        return streamsWithDeadlines.contains(stream.hash());
     }
 
     void markStored(long line) {

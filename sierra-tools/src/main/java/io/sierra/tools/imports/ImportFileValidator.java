@@ -15,8 +15,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a whole file without a server, and reports what would stop or harm its import. */
 public final class ImportFileValidator {
@@ -37,9 +38,15 @@ public final class ImportFileValidator {
     private long events;
     private long streams;
     private long gaps;
+    private long highestFirstVersion;
+
+    /** Follows the times during the first pass; null once that takes too much memory. */
+    private @Nullable NewestFirstCheck trends;
 
     /** The number of lines with doubled backslashes; -1 after a line with a single backslash. */
     private long doubled;
+
+    private ImportFileReader.@Nullable Location firstDoubled;
 
     private interface LineHandler {
         void accept(EventLine event, ChunkedBuffer text, ImportFileReader file)
@@ -63,13 +70,14 @@ public final class ImportFileValidator {
         this.keyRule = keyRule;
         this.partitions = partitions;
         this.log = log;
+        this.trends = new NewestFirstCheck(options, Slice.ALL);
     }
 
     /** Reports all problems to the log; invalid lines only if {@code isStrict}. */
     public void validate(boolean isStrict, long tableBytes, LineCheck check) throws IOException {
         Deque<Slice> pending = new ArrayDeque<>();
         try (HashSpillFile spilled = new HashSpillFile()) {
-            pending.addAll(scan(new Slice(0, 1), isStrict, tableBytes, check, spilled));
+            pending.addAll(scan(Slice.ALL, isStrict, tableBytes, check, spilled));
             if (pending.isEmpty() || isFreeOfSuspects(pending, tableBytes, spilled)) {
                 pending.clear();
             } else {
@@ -81,21 +89,42 @@ public final class ImportFileValidator {
                         scan(pending.remove(), /* isStrict= */ false, tableBytes, check, spilled));
             }
         }
-        order.report(log);
-        log.warn(
-                log.problems() == 0 ? gaps : 0,
-                "lines skip versions of their stream: the file may lack events");
-        log.warn(
-                doubled,
-                "lines have backslashes, and all are doubled, which may alter their text: "
-                        + EventLineReader.COPY_HINT);
+        if (order.hasLateLines()) {
+            checkTimes(tableBytes);
+        }
+        if (doubled > 0 && options.format() == null) {
+            log.problem(
+                    Objects.requireNonNull(firstDoubled),
+                    "all backslashes in the file are doubled, which may have altered its text: "
+                            + EventLineReader.COPY_HINT
+                            + "; if the file is correct, add --format jsonl");
+        }
+        if (log.problems() == 0) {
+            order.report(log);
+        }
     }
 
-    private record Slice(int index, int count) {
-        List<Slice> split(int parts) {
-            return IntStream.range(0, parts)
-                    .mapToObj(i -> new Slice(index + i * count, parts * count))
-                    .toList();
+    /** Reports the streams without versions that are sorted newest first. */
+    private void checkTimes(long tableBytes) throws IOException {
+        if (trends != null) {
+            report(trends);
+            return;
+        }
+        for (Slice slice : Slice.toFit(streams * NewestFirstCheck.STREAM_BYTES, tableBytes)) {
+            NewestFirstCheck check = new NewestFirstCheck(options, slice);
+            reread((event, _, _) -> check.add(event));
+            report(check);
+        }
+    }
+
+    private void report(NewestFirstCheck check) throws IOException {
+        if (check.hasProblems()) {
+            reread((event, _, file) -> {
+                String problem = check.problemOf(event);
+                if (problem != null) {
+                    log.problem(file.location(), problem);
+                }
+            });
         }
     }
 
@@ -103,19 +132,19 @@ public final class ImportFileValidator {
     private List<Slice> scan(
             Slice slice, boolean isStrict, long tableBytes, LineCheck check, HashSpillFile spilled)
             throws IOException {
-        boolean isFirst = slice.count == 1;
-        LineConflictDetector conflicts =
-                new LineConflictDetector(options, keyRule, slice.index, slice.count);
+        boolean isFirst = slice.count() == 1;
+        LineConflictDetector conflicts = new LineConflictDetector(options, keyRule, slice);
         // The suspects of a single stream cannot be divided.
-        long limit = slice.count < MAX_SLICES ? tableBytes : Long.MAX_VALUE;
+        long limit = slice.count() < MAX_SLICES ? tableBytes : Long.MAX_VALUE;
         long[] fitting = {1};
         List<String> notes =
                 read(
                         isStrict,
+                        isFirst ? check : (_, _) -> {},
                         (event, text, file) -> {
                             if (isFirst) {
                                 check.check(file.location(), event);
-                                tally(event, text, file);
+                                tally(event, text, file, tableBytes);
                             }
                             if (conflicts.sizeBytes() <= limit) {
                                 conflicts.add(event, text, partitions);
@@ -131,6 +160,7 @@ public final class ImportFileValidator {
             report(conflicts);
             return List.of();
         }
+        highestFirstVersion = Math.max(highestFirstVersion, conflicts.highestFirstVersion());
         gaps += isFirst ? conflicts.gaps() : 0; // the spilled tables do not show these gaps
         return slice.split((int) Math.max(2, events * 5 / 4 / fitting[0] + 1));
     }
@@ -139,8 +169,7 @@ public final class ImportFileValidator {
     private boolean isFreeOfSuspects(Iterable<Slice> slices, long tableBytes, HashSpillFile spilled)
             throws IOException {
         for (Slice slice : slices) {
-            LineConflictDetector conflicts =
-                    new LineConflictDetector(options, keyRule, slice.index, slice.count);
+            LineConflictDetector conflicts = new LineConflictDetector(options, keyRule, slice);
             boolean isComplete =
                     spilled.replay((hash, version) -> {
                         if (conflicts.sizeBytes() <= tableBytes) {
@@ -158,26 +187,26 @@ public final class ImportFileValidator {
     private void report(LineConflictDetector conflicts) throws IOException {
         streams += conflicts.streams();
         gaps += conflicts.gaps();
+        highestFirstVersion = Math.max(highestFirstVersion, conflicts.highestFirstVersion());
         if (conflicts.hasSuspects()) {
-            var _ =
-                    read(
-                            /* isStrict= */ false,
-                            (event, text, file) -> {
-                                String conflict =
-                                        conflicts.conflictOf(
-                                                event,
-                                                text,
-                                                partitions,
-                                                file.location().lineNumber());
-                                if (conflict != null) {
-                                    log.problem(file.location(), conflict);
-                                }
-                            });
+            reread((event, text, file) -> {
+                String conflict =
+                        conflicts.conflictOf(event, text, partitions, file.location().lineNumber());
+                if (conflict != null) {
+                    log.problem(file.location(), conflict);
+                }
+            });
         }
     }
 
+    /** Makes a further pass over the events of the file, without reporting invalid lines again. */
+    private void reread(LineHandler handler) throws IOException {
+        var _ = read(/* isStrict= */ false, (_, _) -> {}, handler);
+    }
+
     /** Makes one pass over the events of the file, and returns the parser's warnings. */
-    private List<String> read(boolean isStrict, LineHandler handler) throws IOException {
+    private List<String> read(boolean isStrict, LineCheck onDeadline, LineHandler handler)
+            throws IOException {
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         try (ImportFileReader file = input.open()) {
             for (long count = 0; ; count++) {
@@ -192,7 +221,10 @@ public final class ImportFileValidator {
                         return file.notes();
                     }
                     EventLine event = text.isBlank() ? null : keys.remap(file.parse(text));
-                    if (event != null && !event.isDeadline()) {
+                    if (event != null && event.isDeadline()) {
+                        onDeadline.check(file.location(), event);
+                    } else if (event != null) {
+                        ForgedSystemEventDetector.reject(event);
                         handler.accept(event, text, file);
                     }
                 } catch (BadLineException e) {
@@ -205,8 +237,13 @@ public final class ImportFileValidator {
         }
     }
 
-    private void tally(EventLine event, ChunkedBuffer text, ImportFileReader file) {
+    private void tally(
+            EventLine event, ChunkedBuffer text, ImportFileReader file, long tableBytes) {
         events++;
+        if (trends != null) {
+            trends.add(event);
+            trends = trends.sizeBytes() > tableBytes / 2 ? null : trends;
+        }
         var _ = order.next(file.location(), event);
         boolean isListed = names.size() < MAX_NAMES || names.containsKey(event.name());
         names.merge(isListed ? event.name() : "(other names)", 1L, Long::sum);
@@ -216,7 +253,19 @@ public final class ImportFileValidator {
         if (doubled >= 0 && !event.isExported() && !file.isCsv()) {
             int pairs = text.doubledBackslashes();
             doubled = pairs < 0 ? -1 : doubled + Math.min(pairs, 1);
+            firstDoubled = firstDoubled == null && pairs > 0 ? file.location() : firstDoubled;
         }
+    }
+
+    /** Returns true if an empty store could give a line a version that needs {@code --renumber}. */
+    boolean mayBeRenumbered(boolean isExport) {
+        return isExport ? highestFirstVersion > 0 || gaps > 0 : highestFirstVersion > 1;
+    }
+
+    /** Reports the gaps in the versions, which an import closes. */
+    void reportGaps() {
+        log.warn(
+                gaps, "lines skip versions of their stream; the store numbers events without gaps");
     }
 
     long streams() {
@@ -224,6 +273,9 @@ public final class ImportFileValidator {
     }
 
     public void print(PrintWriter out) {
+        if (log.problems() == 0) {
+            reportGaps();
+        }
         out.printf(
                 "%,d events in %,d streams, %,d invalid lines%n", events, streams, log.problems());
         if (times.getCount() > 0) {

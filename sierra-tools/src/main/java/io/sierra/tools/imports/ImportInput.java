@@ -5,15 +5,12 @@ import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.DateNormalizer;
 import io.sierra.tools.format.EventLine;
-import io.sierra.tools.format.InterruptiblePipeInput;
-import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The input of an import: a regular file, or a pipe such as standard input. */
@@ -28,14 +25,7 @@ public final class ImportInput implements AutoCloseable {
 
     private final @Nullable Long modifiedMillis;
     private final DateNormalizer dates = new DateNormalizer(this::parseAll);
-    private @Nullable TempFile copy;
-    private @Nullable InterruptiblePipeInput source;
-    private @Nullable InputStream pipe;
-
-    /** True while {@link #copy} has only the part of the pipe that was read so far. */
-    private boolean isRecording;
-
-    private boolean startsWithVersion;
+    private @Nullable RecordedPipe pipe;
 
     /** Checks, without consuming a pipe, that the input is readable and in a supported format. */
     public ImportInput(String argument, ImportOptions options) throws IOException {
@@ -54,69 +44,14 @@ public final class ImportInput implements AutoCloseable {
     }
 
     boolean isRepeatable() {
-        return modifiedMillis != null || (copy != null && !isRecording);
+        return modifiedMillis != null || (pipe != null && pipe.isComplete());
     }
 
     /** Copies a pipe to a temporary file, so that the input can be read more than once. */
     void makeRepeatable() throws IOException {
-        if (isRepeatable()) {
-            return;
+        if (!isRepeatable()) {
+            pipe().complete();
         }
-        InputStream in = pipe();
-
-        try {
-            copy = copy == null ? new TempFile() : copy;
-            isRecording = false;
-            in.transferTo(copy.output());
-            allowExit();
-        } catch (IOException e) {
-            throw TempFile.failure(e);
-        }
-    }
-
-    /**
-     * Keeps what is read from a pipe with versions, so that {@link #makeRepeatable} may follow
-     * later.
-     */
-    void recordIfVersioned() throws IOException {
-        if (startsWithVersion) {
-            try {
-                copy = new TempFile();
-            } catch (IOException e) {
-                throw TempFile.failure(e);
-            }
-            isRecording = true;
-        }
-    }
-
-    /** Lets a signal end the process immediately, because a long backlog may follow. */
-    void allowExit() {
-        Objects.requireNonNull(source).allowExit();
-    }
-
-    boolean isRecording() {
-        return isRecording;
-    }
-
-    /** Reads the copy, and extends the copy from the pipe on demand. */
-    private InputStream reading(TempFile file) {
-        return new FilterInputStream(file.input()) {
-            @Override
-            public int available() throws IOException {
-                return isRecording ? pipe().available() : 1; // a complete copy never pauses
-            }
-
-            @Override
-            public int read(byte[] bytes, int offset, int length) throws IOException {
-                int count = isRecording ? pipe().read(bytes, offset, length) : 0;
-                try {
-                    file.output().write(bytes, offset, Math.max(0, count));
-                } catch (IOException e) {
-                    throw TempFile.failure(e);
-                }
-                return super.read(bytes, offset, length);
-            }
-        };
     }
 
     /** The modification time of a regular file; null for a pipe. */
@@ -134,34 +69,29 @@ public final class ImportInput implements AutoCloseable {
     }
 
     private ImportFileReader openForThisThread() throws IOException {
-        if (copy != null) {
-            return ImportFileReader.of(
-                    name, new BufferedInputStream(reading(copy)), options, dates);
-        }
         return path == null || modifiedMillis == null
-                ? ImportFileReader.of(name, pipe(), options, dates)
+                ? ImportFileReader.of(name, pipe().open(), options, dates)
                 : ImportFileReader.open(path, options, dates);
     }
 
-    private InputStream pipe() throws IOException {
+    private RecordedPipe pipe() throws IOException {
         if (pipe == null) {
-            source =
-                    new InterruptiblePipeInput(
-                            path == null ? System.in : Files.newInputStream(path));
-            pipe = new BufferedInputStream(source);
+            pipe = new RecordedPipe(path == null ? System.in : Files.newInputStream(path));
         }
         return pipe;
     }
 
+    /** Returns true if the producer of a pipe has already finished. Does not consume the pipe. */
+    boolean isShortPipe() throws IOException {
+        return pipe().isShort();
+    }
+
     /**
-     * Returns true if the first event of a pipe cannot be judged without the later lines: it has an
-     * order of day and month, or lacks a mapped column. Does not consume the pipe.
+     * Returns why the first event of a pipe cannot be judged without the later lines, or null if it
+     * can. Does not consume the pipe.
      */
-    boolean needsWholeFile() throws IOException {
-        if (isRepeatable()) {
-            return false;
-        }
-        InputStream in = pipe();
+    @Nullable String reasonToReadAll() throws IOException {
+        InputStream in = pipe().forPeeking();
         in.mark(Integer.MAX_VALUE);
         DateNormalizer firstDates = new DateNormalizer(() -> {});
         InputStream unclosable =
@@ -173,8 +103,13 @@ public final class ImportInput implements AutoCloseable {
             for (int i = 0; i < Importer.BATCH_LINES && !firstDates.dependsOnOrder(); i++) {
                 EventLine first = parseNext(file);
                 if (first != null) {
-                    startsWithVersion = options.checksVersionOf(first);
-                    return file.lacksMappedColumn() || firstDates.dependsOnOrder();
+                    if (first.isExported()) {
+                        return "an export is validated as a whole";
+                    }
+                    if (file.lacksMappedColumn()) {
+                        return "the first event lacks a mapped field";
+                    }
+                    break;
                 }
             }
         } catch (EOFException _) {
@@ -183,7 +118,7 @@ public final class ImportInput implements AutoCloseable {
             in.reset();
             in.mark(0);
         }
-        return firstDates.dependsOnOrder();
+        return firstDates.dependsOnOrder() ? "the first event has a date like 31/01/2024" : null;
     }
 
     /** Shows every date of the file to {@link #dates}. */
@@ -214,11 +149,8 @@ public final class ImportInput implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (copy != null) {
-            copy.close();
-        }
-        if (source != null) {
-            source.release();
+        if (pipe != null) {
+            pipe.close();
         }
     }
 }

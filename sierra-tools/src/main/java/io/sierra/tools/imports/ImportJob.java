@@ -18,8 +18,12 @@ record ImportJob(
         PartitionKeyRule keyRule,
         ImportFileSummary prescan) {
 
+    ImportJob withEmptySummary() {
+        return new ImportJob(input, link, options, log, keyRule, new ImportFileSummary(options));
+    }
+
     /** Creates the selector for one pass over the input. */
     ImportLineSelector newSelector(Consumer<String> warn) {
-        return new ImportLineSelector(link, options, keyRule, prescan, warn);
+        return new ImportLineSelector(options, keyRule, prescan, warn);
     }
 }

@@ -8,11 +8,9 @@ import io.sierra.server.state.UserAccountStream;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
-import io.sierra.tools.remote.ReconnectingClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,39 +19,31 @@ import org.jspecify.annotations.Nullable;
  * partition keys. Consumer checkpoints and tombstones are collected instead of appended.
  */
 final class ImportLineSelector {
-    private final ReconnectingClient link;
     private final ImportOptions options;
-    private final PartitionKeyRule keyRule;
     private final ImportFileSummary prescan;
     private final Consumer<String> warn;
     private final PartitionKeyMapper keyMapper;
     private final ErasureImporter erasureImporter;
     private final CheckpointImporter checkpoints = new CheckpointImporter();
 
-    /** Created lazily, at the first line without an event id. */
-    private @Nullable EventIdGenerator derivedIds;
-
-    private Consumer<ImportBatch.Item> tombstoneListener = _ -> {};
-
+    private final EventIdGenerator derivedIds;
+    private boolean hasExportedLines;
     private long skippedUserLines;
     private long skippedErasures;
     private long skippedExpiries;
-    private long skippedStrayLines;
     private long skippedDeadlineRecords;
     private long deleted;
 
     ImportLineSelector(
-            ReconnectingClient link,
             ImportOptions options,
             PartitionKeyRule keyRule,
             ImportFileSummary prescan,
             Consumer<String> warn) {
-        this.link = link;
         this.options = options;
-        this.keyRule = keyRule;
         this.prescan = prescan;
         this.warn = warn;
         this.erasureImporter = new ErasureImporter(prescan.tombstones(), keyRule);
+        this.derivedIds = new EventIdGenerator(options, keyRule);
         this.keyMapper = new PartitionKeyMapper(keyRule);
     }
 
@@ -64,10 +54,8 @@ final class ImportLineSelector {
             return null;
         }
         EventLine read = file.parse(line);
-        if (ForgedSystemEventDetector.isStray(read)) {
-            skippedStrayLines++;
-            return null;
-        }
+        hasExportedLines |= read.isExported();
+        ForgedSystemEventDetector.reject(read);
         if (read.stream().startsWith(Deadline.PREFIX)
                 && Deadline.isStoredRecord(read.name().getBytes(UTF_8), read.metadata())) {
             skippedDeadlineRecords++;
@@ -128,7 +116,6 @@ final class ImportLineSelector {
         }
         if (ErasureImporter.isExpiryTombstone(event)) {
             skippedExpiries++;
-            tombstoneListener.accept(new ImportBatch.Item(file.location(), event));
             return null;
         }
         if (ErasureImporter.isErasureTombstone(event)) {
@@ -136,7 +123,6 @@ final class ImportLineSelector {
                 erasureImporter.add(file.location(), event, keyMapper);
             } else {
                 skippedErasures++;
-                tombstoneListener.accept(new ImportBatch.Item(file.location(), event));
             }
             return null;
         }
@@ -151,46 +137,14 @@ final class ImportLineSelector {
             skippedUserLines++;
             return null;
         }
-        EventLine withId = event;
-        if (event.eventId() == null) {
-            EventIdGenerator ids =
-                    derivedIds == null ? chooseIdGenerator(file, event, line) : derivedIds;
-            derivedIds = ids;
-            withId =
-                    event.with(
-                            ids.of(event, line, options.checksVersionOf(event)),
-                            event.partitionKey());
-        }
-        return withId;
+        return event.eventId() == null
+                ? event.with(derivedIds.of(event, line), event.partitionKey())
+                : event;
     }
 
-    /**
-     * Chooses the id generator at the first line without an id. If that line is already stored
-     * under an id derived without a source name, an older release began this import, so keep its
-     * ids.
-     */
-    private EventIdGenerator chooseIdGenerator(
-            ImportFileReader file, EventLine first, ChunkedBuffer line) throws IOException {
-        String source = options.source() == null ? file.source() : options.source();
-        if (source == null) {
-            return new EventIdGenerator("", keyRule);
-        }
-        UUID oldId = new EventIdGenerator("", keyRule).of(first, line, /* isUnique= */ true);
-        if (options.source() == null
-                && ExistingEventIdProbe.isStored(first.with(oldId, first.partitionKey()), link)) {
-            warn.accept(
-                    file.location()
-                            + " was already imported by an older release or from standard input, so"
-                            + " the import reuses those event ids; if this is a different file,"
-                            + " specify --source WORD");
-            return new EventIdGenerator("", keyRule);
-        }
-        return new EventIdGenerator(source, keyRule);
-    }
-
-    /** Sets the listener for the tombstones that are not applied to the store. */
-    void onTombstone(Consumer<ImportBatch.Item> listener) {
-        tombstoneListener = listener;
+    /** Returns true if export or dump wrote one of the lines so far. */
+    boolean hasExportedLines() {
+        return hasExportedLines;
     }
 
     /** Counts a line that a tombstone of the same input deletes or erases. */
@@ -218,10 +172,6 @@ final class ImportLineSelector {
                 skippedExpiries,
                 "StreamTrimmed and PrefixExpired lines: they refer to versions and sequences of the"
                         + " old store");
-        reportSkipped(
-                skippedStrayLines,
-                "lines that clients had appended to system streams; rename those streams to import"
-                        + " the lines");
         reportSkipped(
                 skippedDeadlineRecords,
                 "lines of $deadline- system streams; pending deadlines are imported only from the"

@@ -7,6 +7,7 @@ import io.sierra.tools.format.ImportFormat;
 import io.sierra.tools.format.ImportParsingOptions;
 import io.sierra.tools.format.ImportValueOptions;
 import io.sierra.tools.format.TimestampParser;
+import io.sierra.tools.remote.StreamRef;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -61,8 +62,8 @@ public final class ImportOptions {
     @Option(
             names = "--ignore-versions",
             description =
-                    "Append in the order of the file, even if stream_version contradicts that"
-                            + " order or the stored events.")
+                    "Append in the order of the file, even if the versions or times contradict"
+                            + " that order, and do not compare the streams with the store.")
     private boolean ignoresVersions;
 
     @Option(
@@ -92,9 +93,9 @@ public final class ImportOptions {
             names = "--source",
             paramLabel = "WORD",
             description =
-                    "Source name from which the ids of lines without event_id are derived."
-                        + " Identical lines from two sources become two events, unless they have"
-                        + " versions. Default: the file name.")
+                    "Name of the file's source, from which the ids of lines without event_id are"
+                            + " derived. Identical lines from two sources become two events,"
+                            + " unless they have versions.")
     private @Nullable String source;
 
     @Option(
@@ -110,8 +111,8 @@ public final class ImportOptions {
     @Option(
             names = "--renumber",
             description =
-                    "Adjust snapshots whose streams get different versions during the import, as"
-                            + " trimmed streams do. Without this option, such a file is rejected.")
+                    "Accept new versions for streams whose earlier events are not in the file,"
+                            + " such as trimmed streams, and adjust their snapshots.")
     private boolean renumbers;
 
     @Option(
@@ -189,7 +190,23 @@ public final class ImportOptions {
 
     /** Returns true if the line's version must follow the earlier versions of its stream. */
     boolean checksVersionOf(EventLine line) {
-        return !ignoresVersions && line.streamVersion() >= 0 && !line.isExported();
+        return line.streamVersion() >= 0 && checksOrderOf(line);
+    }
+
+    /** Returns true if only its time, if any, shows where the line belongs in its stream. */
+    boolean checksTimeOf(EventLine line) {
+        return line.streamVersion() < 0 && checksOrderOf(line);
+    }
+
+    /** The store writes and trims its system streams and snapshots itself. */
+    private boolean checksOrderOf(EventLine line) {
+        return !ignoresVersions
+                && (!line.isExported() || StreamRef.hasApplicationEvents(line.stream()));
+    }
+
+    /** Returns true if, without an event id, only its contents tell the line from other events. */
+    boolean isAnonymous(EventLine line) {
+        return source == null && line.streamVersion() < 0 && line.timestampMillis() == null;
     }
 
     boolean includesUsers() {

@@ -48,7 +48,7 @@ final class ImportedDataVerifier implements ScanMerger.Receiver {
 
     /** Returns the number of lines that were compared. */
     long verify(ImportInput input) throws IOException {
-        ImportFileSummary prescan = new ImportFileSummary();
+        ImportFileSummary prescan = new ImportFileSummary(options);
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         new ImportFileValidator(input, options, keyRule, link.partitionCount(), log)
                 .validate(
@@ -57,7 +57,7 @@ final class ImportedDataVerifier implements ScanMerger.Receiver {
                         (location, event) -> prescan.add(location, event, keys));
         List<ExportScanSpec> scans = ExportScanSpec.ofStore(link); // makes a follower catch up
         try (ImportFileReader file = input.open()) {
-            new ImportLineSelector(link, options, keyRule, prescan, log::warn)
+            new ImportLineSelector(options, keyRule, prescan, log::warn)
                     .forEachBatch(file, log, this::compare);
             file.requireNoReadError();
         }
@@ -100,7 +100,7 @@ final class ImportedDataVerifier implements ScanMerger.Receiver {
         if (!(reply instanceof RespValue.Null)) {
             stored = reply.asDictionary();
         } else {
-            // A derived id also depends on the file name and on columns that are not imported.
+            // A derived id also depends on --source and on columns that are not imported.
             List<RespValue.Dictionary> next =
                     item.hasDerivedId() && options.checksVersionOf(line)
                             ? StreamRef.eventsOf(link.call(line.scanFrom(previous + 1)))

@@ -4,7 +4,6 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.server.text.ControlCharacters;
-import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
@@ -14,7 +13,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, preserving their order within each stream. */
@@ -30,7 +28,7 @@ public final class Importer implements AutoCloseable {
     private final ImportProgressReporter log;
     private final PartitionKeyRule keyRule;
     private final ImportInput input;
-    private final ImportFileSummary prescan = new ImportFileSummary();
+    private final ImportFileSummary prescan;
     private final ConcurrentAppendGuard guard;
     private final EventAppender appender;
     private final ServerStateCheck serverState;
@@ -43,14 +41,8 @@ public final class Importer implements AutoCloseable {
     /** Null if the whole input was validated before the import began. */
     private @Nullable PipedImportScheduler pipe;
 
-    /** Checks the versions of a pipe, which is not validated. */
-    private @Nullable PipedVersionOrderCheck pipeVersions;
-
     /** The size of the largest payload or metadata that the server is known to accept. */
     private int acceptedBytes = 1 << 10;
-
-    /** True until the user is warned that a pipe cannot be compared with the stored events. */
-    private boolean needsPipeWarning;
 
     private boolean isRejected;
     private long batchBytes;
@@ -88,6 +80,7 @@ public final class Importer implements AutoCloseable {
         this.log = log;
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
+        this.prescan = new ImportFileSummary(options);
         this.guard = new ConcurrentAppendGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
@@ -104,36 +97,27 @@ public final class Importer implements AutoCloseable {
     }
 
     /**
-     * Validates the input before anything is stored. Returns false if it has bad lines, and throws
-     * if the import needs an option from the user. A pipe is read in advance only if the options or
-     * its first event require it.
+     * Validates the input before anything is stored. Returns false, or throws, if the input cannot
+     * be imported. A pipe that is still open is read in advance only if the options or its first
+     * event require it.
      */
     boolean check() throws IOException {
-        boolean isEmpty = ImportVersionConflictCheck.isEmpty(link);
-        boolean needsAllLines = options.renumbers() || options.erases();
-        if (!input.isRepeatable() && (needsAllLines || input.needsWholeFile())) {
-            log.warn(
-                    "the import waits for the end of the input, because "
-                            + (needsAllLines
-                                    ? "--renumber and --erase need all lines"
-                                    : "the first event lacks a mapped field or has a date like"
-                                            + " 31/01/2024"));
+        if (!input.isRepeatable()) {
+            String reason =
+                    options.renumbers() || options.erases()
+                            ? "--renumber and --erase need all lines"
+                            : input.reasonToReadAll();
+            boolean isShort = input.isShortPipe();
+            if (reason == null && !isShort) {
+                pipe = new PipedImportScheduler(job, guard, selector, new PipeDestination());
+                return true;
+            }
+            if (!isShort) {
+                log.warn("the import waits for the end of the input, because " + reason);
+            }
             input.makeRepeatable();
         }
-        if (!input.isRepeatable()) {
-            PipedTombstoneCollector tombstones = new PipedTombstoneCollector(keyRule, log);
-            selector.onTombstone(tombstones::add);
-            pipe =
-                    new PipedImportScheduler(
-                            input, link, log, guard, selector, tombstones, new PipeDestination());
-            pipeVersions = new PipedVersionOrderCheck(options, keyRule, reimports, log);
-            if (!isEmpty) {
-                input.recordIfVersioned();
-                needsPipeWarning = !input.isRecording();
-            }
-            return true;
-        }
-        return validate(isEmpty);
+        return validate();
     }
 
     private final class PipeDestination implements PipedImportScheduler.Destination {
@@ -143,36 +127,13 @@ public final class Importer implements AutoCloseable {
         }
 
         @Override
-        public ImportTombstoneIndex validateCopy() throws IOException {
-            pipeVersions = null;
-            if (!validate(/* isEmpty= */ false)) {
-                throw rejectPipe();
-            }
-            return prescan.tombstones();
-        }
-
-        @Override
-        public void compare(PipedImportBuffer lines) throws IOException {
-            if (!options.ignoresVersions()) {
-                lines.forEachBatch(new MissingEarlierEventCheck(link, log)::compare);
-            }
-            if (log.problems() > 0) {
-                failed += log.problems();
-                log.warn(ImportVersionConflictCheck.REMEDY);
-                throw rejectPipe();
-            }
-            lines.forEachBatch(
-                    new ImportDryRun(link, prescan, reimports, /* canExpire= */ true)::compare);
-            if (!options.appendsOlder()) {
-                reimports.requireNewer(outcomeOfRejection());
+        public void validateCopy() throws IOException {
+            if (!validate()) {
+                log.warn(outcomeOfRejection());
+                isRejected = true;
+                throw new ImportAbortedException();
             }
         }
-    }
-
-    private ImportAbortedException rejectPipe() {
-        log.warn(outcomeOfRejection());
-        isRejected = true;
-        return new ImportAbortedException();
     }
 
     private String outcomeOfRejection() {
@@ -186,8 +147,8 @@ public final class Importer implements AutoCloseable {
         return isRejected;
     }
 
-    private boolean validate(boolean isEmpty) throws IOException {
-        boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
+    private boolean validate() throws IOException {
+        boolean isStrict = !options.skipsBad();
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         ImportFileValidator validator =
                 new ImportFileValidator(input, options, keyRule, link.partitionCount(), log);
@@ -196,57 +157,31 @@ public final class Importer implements AutoCloseable {
                 ImportFileValidator.TABLE_BYTES,
                 (location, event) -> {
                     prescan.add(location, event, keys);
+                    if (event.isDeadline()) {
+                        return;
+                    }
                     serverState.add(event);
                     if (isStrict) {
                         checkSize(event);
                     }
                 });
-        if (log.problems() == 0 && !options.ignoresVersions() && !isEmpty) {
-            compareWithStore(validator.streams());
+        StoreComparisonCheck comparison = new StoreComparisonCheck(job, guard);
+        if (log.problems() == 0) {
+            comparison.run(validator);
         }
         failed += log.problems();
         if (log.problems() > 0) {
             return false;
         }
-        List<String> refusals = new ArrayList<>(serverState.refusals(link, log::warn));
+        List<String> refusals = new ArrayList<>(comparison.refusals());
+        refusals.addAll(serverState.refusals(link, log::warn));
         refusals.addAll(
                 new SystemLineCheck(job, reimports, snapshots).refusals(outcomeOfRejection()));
         refusals.forEach(log::warn);
+        if (refusals.isEmpty()) {
+            validator.reportGaps();
+        }
         return refusals.isEmpty();
-    }
-
-    private void compareWithStore(long streams) throws IOException {
-        if (prescan.hasVersions()) {
-            checkVersions(streams);
-        }
-        if (prescan.hasExportedEvents()) {
-            try (ImportFileReader file = input.open()) {
-                job.newSelector(_ -> {})
-                        .forEachBatch(file, log, new MissingEarlierEventCheck(link, log)::compare);
-            }
-        }
-        if (log.problems() > 0) {
-            log.warn(ImportVersionConflictCheck.REMEDY);
-        }
-    }
-
-    private void checkVersions(long streams) throws IOException {
-        var evidence = new StoredLineMatcher.Evidence(prescan.versionBase());
-        int slices =
-                (int)
-                                (streams
-                                        * ImportVersionConflictCheck.STREAM_BYTES
-                                        / (2 * ImportFileValidator.TABLE_BYTES))
-                        + 1;
-        for (int slice : IntStream.range(0, slices).toArray()) {
-            ImportVersionConflictCheck check =
-                    new ImportVersionConflictCheck(link, options, guard, log, evidence, prescan);
-            try (ImportFileReader file = input.open()) {
-                job.newSelector(_ -> {})
-                        .forEachBatch(file, log, items -> check.compare(items, slice, slices));
-                check.report(file);
-            }
-        }
     }
 
     /** Asks the server whether it accepts an event that is larger than all events before. */
@@ -273,7 +208,6 @@ public final class Importer implements AutoCloseable {
             }
             boolean isAtBadLine = failed > 0 && !options.skipsBad();
             if (pipe != null) {
-                pipe.finish(file, isAtBadLine);
                 sendDeferredSnapshots(); // a pipe is stored up to its first error
             }
             if (!isAtBadLine) {
@@ -293,8 +227,8 @@ public final class Importer implements AutoCloseable {
             selector.report();
             log.warn(snapshots.notImported(), "snapshots were not imported");
             deadlines.report(log::warn);
-            appender.report(/* wasValidated= */ pipeVersions == null);
-            if (pipeVersions != null) {
+            appender.report(/* wasValidated= */ input.isRepeatable());
+            if (!input.isRepeatable()) {
                 file.notes().forEach(log::warn);
             }
         }
@@ -303,7 +237,7 @@ public final class Importer implements AutoCloseable {
     private void sendDeferredSnapshots() throws IOException {
         List<ImportBatch.Item> released;
         while ((released = snapshots.release(link)) != null) {
-            send(released);
+            appender.append(released);
         }
     }
 
@@ -351,18 +285,11 @@ public final class Importer implements AutoCloseable {
     private void sendOrDefer(List<ImportBatch.Item> items) throws IOException {
         List<ImportBatch.Item> ready = new ArrayList<>(items.size());
         for (ImportBatch.Item item : items) {
-            if (pipeVersions != null && !pipeVersions.advances(item)) {
-                send(ready);
-                ready.clear();
-                if (!pipeVersions.isRepeat(item, link)) {
-                    throw rejectVersion(item);
-                }
-            }
             if (!snapshots.defer(item)) {
                 ready.add(item);
             }
         }
-        send(ready);
+        appender.append(ready);
     }
 
     /** Reads the lines of the next batch; returns false if this batch is the last. */
@@ -401,27 +328,6 @@ public final class Importer implements AutoCloseable {
         }
     }
 
-    private CommandFailedException rejectVersion(ImportBatch.Item item) {
-        failed++;
-        return new CommandFailedException(
-                "%s: version %d does not follow the earlier lines of its stream: %s"
-                        .formatted(
-                                item.location(),
-                                item.event().streamVersion(),
-                                LineConflictDetector.REMEDY));
-    }
-
-    private void send(List<ImportBatch.Item> items) throws IOException {
-        if (needsPipeWarning && guard.followsOtherEvents(items, link)) {
-            needsPipeWarning = false;
-            log.warn(
-                    "the versions in the pipe are not compared with the store, because its first"
-                        + " event has no version or is from a SierraDB export. Lines may be stored"
-                        + " twice or out of order; import a file to prevent that");
-        }
-        appender.append(items);
-    }
-
     private void mapVersion(EventLine line, long version) {
         snapshots.onStored(line, version);
         if (isErasureTarget(line)) {
@@ -449,8 +355,7 @@ public final class Importer implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (deadlines;
-                appender;
-                PipedImportScheduler _ = pipe) {
+                appender) {
             snapshots.close();
         }
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * slice of all hashes, which bounds its memory.
  */
 final class LineConflictDetector {
-    static final String REMEDY =
+    private static final String REMEDY =
             "sort the lines of each stream by version, and give different streams different ids; to"
                     + " append in the order of the file, add --ignore-versions";
 
@@ -33,8 +33,7 @@ final class LineConflictDetector {
 
     private final ImportOptions options;
     private final PartitionKeyRule keyRule;
-    private final int slice;
-    private final int slices;
+    private final Slice slice;
     private final MessageDigest sha256 = EventIdGenerator.newSha256();
 
     /** By stream, the highest version so far. In the second pass also the contents of each id. */
@@ -47,26 +46,29 @@ final class LineConflictDetector {
     private final Long2LongHashMap lines = new Long2LongHashMap(NONE);
 
     private long gaps;
+    private long highestFirstVersion;
     private boolean hasSpilled;
 
-    LineConflictDetector(ImportOptions options, PartitionKeyRule keyRule, int slice, int slices) {
+    LineConflictDetector(ImportOptions options, PartitionKeyRule keyRule, Slice slice) {
         this.options = options;
         this.keyRule = keyRule;
         this.slice = slice;
-        this.slices = slices;
     }
 
     /** Notes a line's stream and version; returns false if the version does not increase. */
-    boolean advances(EventLine event) {
+    private boolean advances(EventLine event) {
         return advances(streamOf(event), versionOf(event));
     }
 
     private boolean advances(long stream, long version) {
-        if (Math.floorMod(stream, slices) != slice) {
+        if (!slice.contains(stream)) {
             return true;
         }
         long highest = known.get(stream);
         gaps += highest >= 0 && version > highest + 1 ? 1 : 0;
+        if (highest == NONE) {
+            highestFirstVersion = Math.max(highestFirstVersion, version);
+        }
         known.put(stream, Math.max(highest, version));
         return version < 0 || version > highest;
     }
@@ -81,7 +83,7 @@ final class LineConflictDetector {
     }
 
     private void addId(long id) {
-        if (id != NONE && Math.floorMod(id, slices) == slice && !ids.add(id)) {
+        if (id != NONE && slice.contains(id) && !ids.add(id)) {
             suspects.add(id);
         }
     }
@@ -90,7 +92,10 @@ final class LineConflictDetector {
     void spill(EventLine event, int partitions, HashSpillFile spilled) {
         if (!hasSpilled) {
             hasSpilled = true;
-            known.forEachLong(spilled::add);
+            known.forEachLong((stream, highest) -> {
+                spilled.add(stream, -1); // the highest version is not the stream's first
+                spilled.add(stream, highest);
+            });
             ids.forEach(id -> spilled.add(id, ID));
         }
         spilled.add(streamOf(event), versionOf(event));
@@ -175,7 +180,8 @@ final class LineConflictDetector {
     private long repeatOf(EventLine event, ChunkedBuffer text) {
         UUID id = event.eventId();
         if (id != null) {
-            return mix(contentsOf(event) + event.streamVersion(), id);
+            // A later export may have the event without its contents, which were erased.
+            return mix((event.isExported() ? 0 : contentsOf(event)) + event.streamVersion(), id);
         }
         text.addTo(sha256);
         return ByteBuffer.wrap(sha256.digest()).getLong();
@@ -199,6 +205,11 @@ final class LineConflictDetector {
     /** Returns the number of streams; valid until the second pass. */
     long streams() {
         return known.size();
+    }
+
+    /** Returns the highest version with which a stream begins. */
+    long highestFirstVersion() {
+        return highestFirstVersion;
     }
 
     /** Returns the number of lines before which versions of their stream are missing. */

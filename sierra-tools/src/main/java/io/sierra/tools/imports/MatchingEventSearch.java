@@ -10,12 +10,10 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Searches a stream on the server for events with the same contents as a line of an import file, to
- * find out whether the line is already stored.
+ * Searches a stream on the server for an imported event with the same contents as a line of an
+ * import file, to find out whether the line is already stored.
  */
 final class MatchingEventSearch {
-    private static final int MAX_MATCHES = 16;
-
     /** The approximate memory for the pages of one round trip. */
     private static final int ROUND_BYTES = 8 << 20;
 
@@ -24,12 +22,11 @@ final class MatchingEventSearch {
 
     private final EventLine line;
     private final long end;
-    private final List<Long> matches = new ArrayList<>();
+    private boolean isFound;
     private long next;
 
-    MatchingEventSearch(EventLine line, long start, long end) {
+    MatchingEventSearch(EventLine line, long end) {
         this.line = line;
-        this.next = start;
         this.end = end;
     }
 
@@ -47,7 +44,7 @@ final class MatchingEventSearch {
             for (MatchingEventSearch search : open) {
                 search.read(StreamRef.eventsOf(pages.next()));
             }
-            open.removeIf(search -> search.next >= search.end);
+            open.removeIf(search -> search.isFound || search.next >= search.end);
         }
     }
 
@@ -60,17 +57,13 @@ final class MatchingEventSearch {
     private void read(List<RespValue.Dictionary> events) throws IOException {
         next = events.isEmpty() ? end : events.getLast().number("stream_version") + 1;
         for (RespValue.Dictionary event : events) {
-            if (line.differencesFrom(event).isEmpty()) {
-                matches.add(event.number("stream_version"));
-                if (matches.size() > MAX_MATCHES) {
-                    matches.removeFirst();
-                }
-            }
+            isFound |=
+                    EventIdGenerator.mayBeDerived(event.text("event_id"))
+                            && ContentMatcher.mayBeEventOf(line, event);
         }
     }
 
-    /** Returns the positions of the last few equal events. */
-    List<Long> matches() {
-        return matches;
+    boolean isFound() {
+        return isFound;
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.tools.imports;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -16,7 +17,7 @@ final class RedisCliCommand {
             return word;
         }
         StringBuilder text = new StringBuilder("\"");
-        for (byte next : word.getBytes(java.nio.charset.StandardCharsets.UTF_8)) {
+        for (byte next : word.getBytes(StandardCharsets.UTF_8)) {
             boolean isPlain = next >= ' ' && next <= '~' && next != '"' && next != '\\';
             text.append(isPlain ? Character.toString(next) : "\\x%02x".formatted(next));
         }

@@ -45,6 +45,11 @@ final class SubMillisecondSequencer {
         return (int) Math.min(fraction, SubMillisecondTimestamp.FRACTIONS - 1);
     }
 
+    /** Returns true if a line is older than an earlier line. */
+    boolean hasLateLines() {
+        return late > 0;
+    }
+
     /** Returns true if the feed can replay the lines in their order. */
     boolean isTotal() {
         return late == 0 && unnumbered == 0 && !lacksTimes;

@@ -42,8 +42,12 @@ final class TempFile implements AutoCloseable {
 
     /** Returns an independent stream from the beginning. Closing it leaves the file open. */
     InputStream input() {
+        return inputFrom(0);
+    }
+
+    InputStream inputFrom(long start) {
         return new InputStream() {
-            private long position;
+            private long position = start;
 
             @Override
             public int read() throws IOException {
