@@ -101,6 +101,11 @@ public final class ChunkedBuffer extends OutputStream {
         return copy;
     }
 
+    /** Returns the contents, which the caller must not modify. Copies them only if necessary. */
+    byte[] bytes() {
+        return first.length == lengthBytes ? first : copy(0, lengthBytes);
+    }
+
     InputStream stream() {
         List<InputStream> streams = new ArrayList<>(blockCount());
         for (int i = 0; i < blockCount(); i++) {

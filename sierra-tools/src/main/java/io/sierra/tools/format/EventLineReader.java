@@ -1,26 +1,17 @@
 package io.sierra.tools.format;
 
-import com.fasterxml.jackson.core.Base64Variant;
-import com.fasterxml.jackson.core.Base64Variants;
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.sierra.protocol.argument.TimestampUnit;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Tombstone;
-import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.tools.JsonPayloads;
 import io.sierra.tools.format.ImportParsingOptions.Column;
 import java.io.IOException;
-import java.io.OutputStreamWriter;
-import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -47,35 +38,13 @@ public final class EventLineReader {
     private static final Set<ImportField> DEADLINE_FIELDS =
             EnumSet.of(ImportField.DEADLINE, ImportField.DUE, ImportField.AFTER_EVENT_ID);
 
-    /** A string may take a quarter of the heap, at two bytes per character before encoding. */
-    private static final int MAX_STRING_LENGTH =
-            (int) Math.min(Integer.MAX_VALUE, HeapBudgetPlan.CURRENT.heapBytes() / 8);
-
-    private static final JsonFactory FACTORY =
-            JsonFactory.builder()
-                    .disable(JsonFactory.Feature.CHARSET_DETECTION) // lines are UTF-8
-                    .streamReadConstraints(
-                            StreamReadConstraints.builder()
-                                    .maxNestingDepth(
-                                            JsonPayloads.MAX_DEPTH + 1) // +1 for the line itself
-                                    .maxStringLength(MAX_STRING_LENGTH)
-                                    .maxNumberLength(Integer.MAX_VALUE)
-                                    .maxNameLength(Integer.MAX_VALUE)
-                                    .build())
-                    .build();
-
-    private static final Base64Variant BASE64 =
-            Base64Variants.MIME_NO_LINEFEEDS.withReadPadding(
-                    Base64Variant.PaddingReadBehaviour.PADDING_ALLOWED);
-
     private static final int MAX_NAME_BYTES = 255;
     private static final int MAX_PARTITION_ID = 0xFFFF;
-    private static final int MAX_DASH_LENGTH = 8;
+    private static final int MAX_DASH_LENGTH = 32;
     private static final int USUAL_COLUMNS = 12;
     private static final byte[] NO_BYTES = new byte[0];
 
-    private final ChunkedBuffer line;
-    private final JsonParser parser;
+    private final JsonMembers members;
     private final ImportParsingOptions syntax;
     private final ServerReplyFieldMapping reply;
     private final Consumer<String> notes;
@@ -101,15 +70,13 @@ public final class EventLineReader {
     private long partitionSequence = -1;
 
     private EventLineReader(
-            ChunkedBuffer line,
-            JsonParser parser,
+            JsonMembers members,
             ImportParsingOptions syntax,
             ServerReplyFieldMapping reply,
             Consumer<String> notes,
             Consumer<String> onField) {
         this.onField = onField;
-        this.line = line;
-        this.parser = parser;
+        this.members = members;
         this.syntax = syntax;
         this.reply = reply;
         this.notes = notes;
@@ -128,10 +95,10 @@ public final class EventLineReader {
         if (!line.isUtf8()) {
             throw new BadLineException("the line is not UTF-8: save the file as UTF-8");
         }
-        try (JsonParser parser = line.parser(FACTORY)) {
+        try (JsonMembers members = JsonMembers.of(line)) {
             EventLineReader reader =
                     new EventLineReader(
-                            line, parser, syntax, ServerReplyFieldMapping.NONE, notes, onField);
+                            members, syntax, ServerReplyFieldMapping.NONE, notes, onField);
             reader.readFields();
             return reader.stream == null || reader.name == null
                     ? reader.readAsReply()
@@ -139,7 +106,7 @@ public final class EventLineReader {
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "a string exceeds the memory limit of %,d characters;"
-                                    .formatted(MAX_STRING_LENGTH)
+                                    .formatted(ParsedJsonMembers.MAX_STRING_LENGTH)
                             + " increase the heap, for example with SIERRA_HEAP=2g",
                     e);
         } catch (JsonProcessingException e) {
@@ -166,13 +133,13 @@ public final class EventLineReader {
         }
         ServerReplyFieldMapping mapping = new ServerReplyFieldMapping(aliases, Map.of());
         if (ServerReplyFieldMapping.hasEncodings(names)) {
-            try (JsonParser encodings = line.parser(FACTORY)) {
+            try (JsonMembers encodings = members.restart()) {
                 mapping = ServerReplyFieldMapping.read(aliases, encodings);
             }
         }
-        try (JsonParser fields = line.parser(FACTORY)) {
+        try (JsonMembers fields = members.restart()) {
             EventLineReader reader =
-                    new EventLineReader(line, fields, syntax, mapping, notes, onField);
+                    new EventLineReader(fields, syntax, mapping, notes, onField);
             reader.readFields();
             return reader.event();
         }
@@ -183,15 +150,8 @@ public final class EventLineReader {
     }
 
     private void readFields() throws IOException, BadLineException {
-        if (parser.nextToken() != JsonToken.START_OBJECT) {
-            throw new BadLineException(
-                    "a line must hold a JSON object"
-                            + (parser.hasToken(JsonToken.START_ARRAY)
-                                    ? ", not an array (convert it with jq -c '.[]')"
-                                    : ""));
-        }
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
-            Column column = syntax.column(parser.currentName());
+        for (String next = members.nextName(); next != null; next = members.nextName()) {
+            Column column = syntax.column(next);
             columns.add(column);
             ImportField field = reply.fieldOf(column);
             if (field != ImportField.UNKNOWN) {
@@ -201,21 +161,10 @@ public final class EventLineReader {
                 }
             }
             // A table has null where a line would omit the field.
-            boolean isNull = parser.nextToken() == JsonToken.VALUE_NULL;
-            if (column.isIgnored() || (isNull && syntax.isTable() && !isVerbatim(field))) {
-                parser.skipChildren();
-            } else {
+            boolean isAbsent = members.token() == JsonToken.VALUE_NULL && syntax.isTable() && !isVerbatim(field);
+            if (!isAbsent && !column.isIgnored()) {
                 readField(column, field);
             }
-        }
-        if (parser.nextToken() != null) {
-            boolean hasReturn = parser.currentTokenLocation().getLineNr() > 1; // Jackson counts CR
-            throw new BadLineException(
-                    "unexpected text after the JSON object"
-                            + (hasReturn
-                                    ? ": lines must end with LF, not with CR alone (convert them"
-                                            + " with tr '\\r' '\\n')"
-                                    : ""));
         }
     }
 
@@ -223,8 +172,8 @@ public final class EventLineReader {
         if (syntax.isCsv()
                 && !syntax.isLiteral()
                 && field != ImportField.UNKNOWN
-                && parser.getTextLength() <= MAX_DASH_LENGTH) {
-            ForeignValues.rejectDash(field, parser.getText());
+                && members.isAtMost(MAX_DASH_LENGTH)) {
+            ForeignValues.rejectDash(field, members.text());
         }
         switch (field) {
             case STREAM -> stream = readStream();
@@ -238,13 +187,12 @@ public final class EventLineReader {
             case PAYLOAD_BASE64 -> payload = base64(field);
             case METADATA_BASE64 -> metadata = base64(field);
             case STREAM_VERSION -> streamVersion = readVersion();
-            case PARTITION_ID -> partitionId = readPosition();
-            case PARTITION_SEQUENCE -> partitionSequence = readPosition();
+            case PARTITION_ID -> partitionId = members.wholeNumber();
+            case PARTITION_SEQUENCE -> partitionSequence = members.wholeNumber();
             case ERASED, UNKNOWN -> {
                 if (!reply.ignores(column.name())) {
                     unknown.add(column);
                 }
-                parser.skipChildren();
             }
         }
     }
@@ -358,58 +306,43 @@ public final class EventLineReader {
     }
 
     private String readStream() throws IOException, BadLineException {
-        if (parser.hasToken(JsonToken.VALUE_STRING)
-                || parser.hasToken(JsonToken.VALUE_NUMBER_INT)) {
-            return parser.getText();
+        if (members.token() == JsonToken.VALUE_STRING
+                || members.token() == JsonToken.VALUE_NUMBER_INT) {
+            return members.text();
         }
         throw new BadLineException(
-                ForeignValues.isRounded(parser.getText())
-                        ? ForeignValues.rounded(ImportField.STREAM, parser.getText())
+                ForeignValues.isRounded(members.text())
+                        ? ForeignValues.rounded(ImportField.STREAM, members.text())
                         : "stream must be a string or an integer");
     }
 
     /** Returns -1 if the line has no version. */
     private long readVersion() throws IOException, BadLineException {
-        long version = wholeNumber();
-        return version >= 0 || parser.hasToken(JsonToken.VALUE_NULL)
+        long version = members.wholeNumber();
+        return version >= 0 || members.token() == JsonToken.VALUE_NULL
                 ? version
-                : ForeignValues.version(parser.getText());
-    }
-
-    /** Reads a position field, which is never stored; -1 unless it is as export writes it. */
-    private long readPosition() throws IOException {
-        long position = wholeNumber();
-        parser.skipChildren();
-        return position;
-    }
-
-    /** Returns the current value if it is a JSON integer from 0 to 2^63 - 1, or else -1. */
-    private long wholeNumber() throws IOException {
-        return parser.hasToken(JsonToken.VALUE_NUMBER_INT)
-                        && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER
-                ? Math.max(-1, parser.getLongValue())
-                : -1;
+                : ForeignValues.version(members.text());
     }
 
     private String string(ImportField field) throws IOException, BadLineException {
-        if (!parser.hasToken(JsonToken.VALUE_STRING)) {
+        if (members.token() != JsonToken.VALUE_STRING) {
             throw new BadLineException(field + " must be a string");
         }
-        return parser.getText();
+        return members.text();
     }
 
     private UUID uuid(ImportField field) throws IOException, BadLineException {
         return ForeignValues.uuid(
-                field, parser.currentToken().isNumeric() ? parser.getText() : string(field));
+                field, members.token().isNumeric() ? members.text() : string(field));
     }
 
     private void readTimestamp() throws IOException, BadLineException {
-        if (!parser.currentToken().isNumeric() && !parser.hasToken(JsonToken.VALUE_STRING)) {
+        if (!members.token().isNumeric() && members.token() != JsonToken.VALUE_STRING) {
             throw new BadLineException("timestamp must be a number or a string");
         }
-        timestampNumber = wholeNumber();
+        timestampNumber = members.wholeNumber();
         if (timestampNumber < 0) {
-            timestampText = parser.getText().strip();
+            timestampText = members.text().strip();
             timestampNumber = ForeignValues.wholeNumber(timestampText);
         }
     }
@@ -420,13 +353,7 @@ public final class EventLineReader {
         if (timestampNumber >= 0) {
             return TimestampParser.parse(timestampNumber, unit, syntax);
         }
-        if (timestampText == null) {
-            return null;
-        }
-        if (ForeignValues.isRounded(timestampText)) {
-            throw new BadLineException(ForeignValues.rounded(ImportField.TIMESTAMP, timestampText));
-        }
-        return TimestampParser.parse(timestampText, unit, syntax);
+        return timestampText == null ? null : TimestampParser.parse(timestampText, unit, syntax);
     }
 
     /** Returns true if even a string or null is to be stored as JSON. */
@@ -438,49 +365,32 @@ public final class EventLineReader {
         if (reply.isBase64(field)) {
             return base64(field);
         }
-        if (parser.hasToken(JsonToken.VALUE_STRING) && !isVerbatim(field)) {
-            return line.isShort() ? JsonPayloads.encode(parser.getText()) : longString();
+        if (members.token() == JsonToken.VALUE_STRING && !isVerbatim(field)) {
+            return members.stringBytes();
         }
-        if (parser.hasToken(JsonToken.VALUE_NULL) && !isVerbatim(field)) {
+        if (members.token() == JsonToken.VALUE_NULL && !isVerbatim(field)) {
             return NO_BYTES;
         }
-        if (parser.currentToken().isNumeric()) {
-            return JsonPayloads.encode(parser.getText());
-        }
-        int start = (int) parser.currentTokenLocation().getByteOffset();
         try {
-            parser.finishToken();
-            parser.skipChildren();
+            return members.verbatim();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "%s is nested deeper than %,d levels; encode it as a string instead"
                             .formatted(field, JsonPayloads.MAX_DEPTH),
                     e);
         }
-        return line.copy(start, (int) parser.currentLocation().getByteOffset());
-    }
-
-    /** Encodes the current string without a second copy of its characters. */
-    private byte[] longString() throws IOException {
-        ChunkedBuffer bytes = new ChunkedBuffer();
-        try (Writer text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder())) {
-            parser.getText(text);
-        }
-        return bytes.copy(0, bytes.lengthBytes());
     }
 
     private byte[] base64(ImportField field) throws IOException, BadLineException {
-        if (!parser.hasToken(JsonToken.VALUE_STRING)) {
+        if (members.token() != JsonToken.VALUE_STRING) {
             throw new BadLineException(field + " must be a string");
         }
-        ChunkedBuffer bytes = new ChunkedBuffer();
         try {
-            parser.readBinaryValue(BASE64, bytes);
+            return members.base64();
         } catch (JsonEOFException e) {
             throw e; // the line ends too early
         } catch (JsonParseException | IllegalArgumentException e) {
             throw new BadLineException(field + " is not base64", e);
         }
-        return bytes.copy(0, bytes.lengthBytes());
     }
 }

@@ -106,6 +106,7 @@ final class ForeignValues {
     static void rejectDash(ImportField field, String text) throws BadLineException {
         if (!text.isEmpty()
                 && !Character.isLetterOrDigit(text.charAt(0))
+                && text.charAt(0) != '{'
                 && DASH.matcher(text).matches()) {
             throw new BadLineException(
                     "%s is only a dash (%s), which may stand for an empty value; remove the dashes, or pass --literal to store them"

@@ -1,6 +1,5 @@
 package io.sierra.tools.format;
 
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.HashMap;
@@ -51,20 +50,18 @@ record ServerReplyFieldMapping(Map<String, String> aliases, Map<String, String> 
         return columns.stream().anyMatch(ENCODED_FIELDS::containsKey);
     }
 
-    /** Reads the encodings from a line that is known to hold a JSON object. */
-    static ServerReplyFieldMapping read(Map<String, String> aliases, JsonParser line)
+    /** Reads the encodings of a line. */
+    static ServerReplyFieldMapping read(Map<String, String> aliases, JsonMembers line)
             throws IOException, BadLineException {
         Map<String, String> encodings = new HashMap<>();
-        line.nextToken();
-        while (line.nextToken() == JsonToken.FIELD_NAME) {
-            String field = ENCODED_FIELDS.get(line.currentName());
-            if (line.nextToken() != JsonToken.VALUE_NULL && field != null) {
-                if (!ENCODINGS.contains(line.getText())) {
+        for (String name = line.nextName(); name != null; name = line.nextName()) {
+            String field = ENCODED_FIELDS.get(name);
+            if (line.token() != JsonToken.VALUE_NULL && field != null) {
+                if (!ENCODINGS.contains(line.text())) {
                     throw new BadLineException(field + "_encoding must be json, text or base64");
                 }
-                encodings.put(field, line.getText());
+                encodings.put(field, line.text());
             }
-            line.skipChildren();
         }
         return new ServerReplyFieldMapping(aliases, encodings);
     }

@@ -79,6 +79,9 @@ public final class TimestampParser {
 
     private static long parseDate(String text, ImportParsingOptions syntax)
             throws BadLineException {
+        if (ForeignValues.isRounded(text)) {
+            throw new BadLineException(ForeignValues.rounded(ImportField.TIMESTAMP, text));
+        }
         String iso = syntax.dates().toIso(text);
         try {
             return TimeParser.millisOf(
