@@ -20,7 +20,8 @@ final class CsvRecordWriter {
     /** The form of each character in a JSON string, up to the last one that has an escape. */
     private static final byte[][] ESCAPES =
             IntStream.rangeClosed(0, '\\')
-                    .mapToObj(next -> JsonStringEncoder.getInstance().quoteAsUTF8(Character.toString(next)))
+                    .mapToObj(next ->
+                            JsonStringEncoder.getInstance().quoteAsUTF8(Character.toString(next)))
                     .toArray(byte[][]::new);
 
     private static final byte[] QUOTE = {'"'};

@@ -138,8 +138,7 @@ public final class EventLineReader {
             }
         }
         try (JsonMembers fields = members.restart()) {
-            EventLineReader reader =
-                    new EventLineReader(fields, syntax, mapping, notes, onField);
+            EventLineReader reader = new EventLineReader(fields, syntax, mapping, notes, onField);
             reader.readFields();
             return reader.event();
         }
@@ -161,7 +160,10 @@ public final class EventLineReader {
                 }
             }
             // A table has null where a line would omit the field.
-            boolean isAbsent = members.token() == JsonToken.VALUE_NULL && syntax.isTable() && !isVerbatim(field);
+            boolean isAbsent =
+                    members.token() == JsonToken.VALUE_NULL
+                            && syntax.isTable()
+                            && !isVerbatim(field);
             if (!isAbsent && !column.isIgnored()) {
                 readField(column, field);
             }
@@ -213,10 +215,10 @@ public final class EventLineReader {
         if (problem != null) {
             throw new BadLineException(problem);
         }
-        if (!isExported() && !syntax.isLiteral() && ForeignValues.isRounded(stream)) {
-            throw new BadLineException(
-                    ForeignValues.rounded(ImportField.STREAM, stream)
-                            + ", or pass --literal if that is the whole id");
+        if (!isExported() && !syntax.isLiteral()) {
+            ForeignValues.rejectPadding(ImportField.STREAM, stream);
+            ForeignValues.rejectPadding(ImportField.NAME, name);
+            ForeignValues.rejectFormattedId(stream, syntax.isCsv());
         }
         if (JsonPayloads.encode(name).length > MAX_NAME_BYTES) {
             throw new BadLineException("name is longer than " + MAX_NAME_BYTES + " bytes");

@@ -20,6 +20,12 @@ final class ForeignValues {
     private static final Pattern ROUNDED =
             Pattern.compile("(?i)(?:(?:.*\\D)?\\d[.,]\\d+E\\+|-?\\d[.,]\\d+E|-?\\dE\\+)\\d{1,3}");
 
+    /** A whole number as 12.0, or with separators between its thousands. */
+    private static final Pattern FORMATTED =
+            Pattern.compile("\\d+[.,]0+|[1-9]\\d{0,2}([.,'\\h])\\d{3}(?:\\1\\d{3})*(?:[.,]0+)?");
+
+    private static final String LITERAL_ID_HINT = ", or pass --literal if that is the exact id";
+
     private static final Pattern BINARY = Pattern.compile("(?i)(?:0|\\\\{1,2})x\\p{XDigit}+");
     private static final Pattern BYTEA = Pattern.compile("\\\\{1,2}x(\\p{XDigit}*)");
     private static final Pattern VERSION = Pattern.compile("\\s*(\\d{1,18})(\\.0*)?\\s*");
@@ -100,6 +106,32 @@ final class ForeignValues {
     static String rounded(ImportField field, String text) {
         return "%s %s looks like a number that a spreadsheet has rounded; export the file again from its source, with the column as text"
                 .formatted(field, TextExcerpt.of(text));
+    }
+
+    /** Rejects a numeric stream id that a spreadsheet has rounded or, in CSV, formatted. */
+    static void rejectFormattedId(String stream, boolean isCsv) throws BadLineException {
+        if (isRounded(stream)) {
+            throw new BadLineException(rounded(ImportField.STREAM, stream) + LITERAL_ID_HINT);
+        }
+        if (isCsv
+                && Character.isDigit(stream.charAt(0))
+                && wholeNumber(stream) < 0
+                && FORMATTED.matcher(stream).matches()) {
+            throw new BadLineException(
+                    "stream %s looks like a formatted number; write only its digits%s"
+                            .formatted(TextExcerpt.of(stream), LITERAL_ID_HINT));
+        }
+    }
+
+    /** Rejects the spaces of a padded column, which would make another stream or event name. */
+    static void rejectPadding(ImportField field, String text) throws BadLineException {
+        if (!text.isEmpty()
+                && (Character.isSpaceChar(text.charAt(0))
+                        || Character.isSpaceChar(text.charAt(text.length() - 1)))) {
+            throw new BadLineException(
+                    "%s '%s' starts or ends with a space; remove the spaces, or pass --literal to store them"
+                            .formatted(field, TextExcerpt.of(text)));
+        }
     }
 
     /** Rejects the dash with which a report shows an empty value. */

@@ -36,8 +36,9 @@ public final class ImportValueOptions {
     @Option(
             names = "--literal",
             description =
-                    "Store a lone dash in CSV, and a stream id like 1.23457E+17, as written. By"
-                            + " default, such values are rejected.")
+                    "Store these values as written instead of rejecting them: a lone dash in CSV, a"
+                        + " stream id like 1.23457E+17 or 1,234, and spaces around a stream id or"
+                        + " name.")
     private boolean isLiteral;
 
     boolean ignores(ImportField field) {

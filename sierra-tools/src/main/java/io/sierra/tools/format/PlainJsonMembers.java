@@ -64,7 +64,8 @@ final class PlainJsonMembers implements JsonMembers {
         int at = 0;
         while (at(at) == (boundCount == 0 ? '{' : ',') && boundCount < bounds.length) {
             int name = afterSpaces(at + 1);
-            int nameEnd = at(name) == '"' ? ByteSearch.jsonSpecial(line, name + 1, line.length) : NONE;
+            int nameEnd =
+                    at(name) == '"' ? ByteSearch.jsonSpecial(line, name + 1, line.length) : NONE;
             if (at(nameEnd) != '"' || at(nameEnd + 1) != ':') {
                 return false;
             }
@@ -198,7 +199,8 @@ final class PlainJsonMembers implements JsonMembers {
         int length = ByteSearch.indexOf('\\', bytes, 0, bytes.length);
         for (int next = length; next < bytes.length; ) {
             byte value = bytes[next++];
-            bytes[length++] = value == '\\' ? (byte) ESCAPED.charAt(ESCAPES.indexOf(bytes[next++])) : value;
+            bytes[length++] =
+                    value == '\\' ? (byte) ESCAPED.charAt(ESCAPES.indexOf(bytes[next++])) : value;
         }
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }

@@ -121,40 +121,45 @@ final class ForeignFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"1e17", "order-5e10", "v1.2e3", "a+1", "-a", "1.5", "e"})
+    @ValueSource(strings = {"1e17", "order-5e10", "v1.2e3", "a+1", "-a", "1.5", "10.0.0.1", "e"})
     void similarStreamId_isAccepted(String stream) throws Exception {
         assertThat(csv("stream,name\n" + stream + ",N").stream()).isEqualTo(stream);
     }
 
     @ParameterizedTest
     @CsvSource(
-            delimiter = '#',
+            delimiter = '!',
             quoteCharacter = '`',
             textBlock =
                     """
-                    stream,name                # 1.23457E+17,N       # has rounded
-                    stream;name                # 1,23457E+17;N       # has rounded
-                    stream,name                # 1.23457E17,N        # has rounded
-                    stream,name                # 1E+17,N             # has rounded
-                    stream,name                # order-1.23457e+17,N # has rounded
-                    stream;name;stream_version # s;N;1,2E+11         # has rounded
-                    stream,name,timestamp      # s,N,1.71498E+12     # has rounded
-                    stream,name,event_id       # s,N,1.23457E+17     # has rounded
-                    stream,name,timestamp      # s,N,01022024140500  # starts with 0
-                    stream,name,event_id       # s,N,7               # --ignore-field event_id
-                    stream,name,partition_key  # s,N,tenant          # --ignore-field partition_key
-                    stream,name,event_id       # s,N,0x550E8400E29B41D4A716446655440000 # byte order
-                    stream,name,event_id       # s,N,\\x550e8400e29b41d4a716446655440000 # byte order
-                    stream,name,stream_version # s,N,v1              # --ignore-field stream_version
-                    stream,name,stream_version # s,N,-1              # --ignore-field stream_version
-                    stream,name,payload        # s,N,-               # payload is only a dash
-                    stream,name,metadata       # s,N,—               # metadata is only a dash
-                    stream,name                # -,N                 # stream is only a dash
-                    stream,name,erased         # s,N,true            # unknown field erased
-                    stream,name                # ------,----         # underline
-                    stream,name                # ======,====         # underline
-                    stream | name              # -------+------      # underline
-                    |stream|name|              # |:--|--:|           # underline
+                    stream,name                ! 1.23457E+17,N       ! has rounded
+                    stream;name                ! 1,23457E+17;N       ! has rounded
+                    stream,name                ! 1.23457E17,N        ! has rounded
+                    stream,name                ! 1E+17,N             ! has rounded
+                    stream,name                ! order-1.23457e+17,N ! has rounded
+                    stream;name;stream_version ! s;N;1,2E+11         ! has rounded
+                    stream,name,timestamp      ! s,N,1.71498E+12     ! has rounded
+                    stream,name,event_id       ! s,N,1.23457E+17     ! has rounded
+                    stream,name                ! 42.0,N              ! formatted number
+                    stream;name                ! 100,234;N           ! formatted number
+                    stream,name                ! 1 234 567,N         ! formatted number
+                    stream,name                ! s ,N                ! ends with a space
+                    stream,name                ! s, N                ! ends with a space
+                    stream,name,timestamp      ! s,N,01022024140500  ! starts with 0
+                    stream,name,event_id       ! s,N,7               ! --ignore-field event_id
+                    stream,name,partition_key  ! s,N,tenant          ! --ignore-field partition_key
+                    stream,name,event_id       ! s,N,0x550E8400E29B41D4A716446655440000 ! byte order
+                    stream,name,event_id       ! s,N,\\x550e8400e29b41d4a716446655440000 ! byte order
+                    stream,name,stream_version ! s,N,v1              ! --ignore-field stream_version
+                    stream,name,stream_version ! s,N,-1              ! --ignore-field stream_version
+                    stream,name,payload        ! s,N,-               ! payload is only a dash
+                    stream,name,metadata       ! s,N,—               ! metadata is only a dash
+                    stream,name                ! -,N                 ! stream is only a dash
+                    stream,name,erased         ! s,N,true            ! unknown field erased
+                    stream,name                ! ------,----         ! underline
+                    stream,name                ! ======,====         ! underline
+                    stream | name              ! -------+------      ! underline
+                    |stream|name|              ! |:--|--:|           ! underline
                     """)
     void valueThatHasLostItsMeaning_isRejected(String header, String row, String message) {
         assertThatExceptionOfType(BadLineException.class)
