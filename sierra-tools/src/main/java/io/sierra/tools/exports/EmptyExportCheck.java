@@ -10,6 +10,7 @@ import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -44,16 +45,18 @@ final class EmptyExportCheck {
     }
 
     private static void rejectWildcards(ExportFilter filter) {
-        Stream<String> patterns =
-                Stream.concat(filter.scope().texts(), Stream.ofNullable(filter.name()))
-                        .filter(text -> WILDCARD.matcher(text).find());
-        Stream<String> searches =
-                Stream.ofNullable(filter.text()).filter(text -> text.contains("*"));
-        List<String> suspects = Stream.concat(patterns, searches).toList();
-        if (!suspects.isEmpty()) {
+        String name = Objects.requireNonNullElse(filter.name(), "");
+        String search = Objects.requireNonNullElse(filter.text(), "");
+        Optional<String> suspect =
+                search.contains("*")
+                        ? Optional.of(search)
+                        : Stream.concat(filter.scope().texts(), Stream.of(name))
+                                .filter(WILDCARD.asPredicate())
+                                .findFirst();
+        if (suspect.isPresent()) {
             throw new CommandFailedException(
                     "no event matches '%s', and filters have no wildcards: use the exact text, or select streams by the start of their id, as in --prefix order-"
-                            .formatted(suspects.getFirst()));
+                            .formatted(suspect.get()));
         }
     }
 

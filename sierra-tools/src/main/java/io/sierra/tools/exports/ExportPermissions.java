@@ -74,10 +74,11 @@ final class ExportPermissions {
     }
 
     private boolean mayReadSelectedStreams() throws IOException {
-        return filter.selectsTombstonesByName()
-                        && filter.scope().includesSystemStream(Tombstone.STREAM)
-                ? mayRead(Tombstone.STREAM)
-                : mayReadAll(filter.scope().prefix());
+        if (filter.selectsTombstonesByName()
+                && filter.scope().includesSystemStream(Tombstone.STREAM)) {
+            return mayRead(Tombstone.STREAM);
+        }
+        return mayReadAll(filter.scope().prefix());
     }
 
     /** Returns true if the user may read every stream with a prefix and the selected tag. */
