@@ -570,7 +570,7 @@ final class ImportExportTest {
         FakeServer.StoredEvent event = server.events().getFirst();
         assertThat(Files.readString(file))
                 .isEqualTo(
-                        ("{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":1700000000005,\"payload\":{\"a\":1.0},\"event_id\":\"00000000-0000-0000-0000-000000000001\",\"partition_key\":\"%s\",\"stream_version\":0,\"partition_id\":%d,\"partition_sequence\":0}\n")
+                        "{\"stream\":\"s\",\"name\":\"N\",\"timestamp\":1700000000005,\"payload\":{\"a\":1.0},\"event_id\":\"00000000-0000-0000-0000-000000000001\",\"partition_key\":\"%s\",\"stream_version\":0,\"partition_id\":%d,\"partition_sequence\":0}\n"
                                 .formatted(event.key(), event.partition()));
     }
 

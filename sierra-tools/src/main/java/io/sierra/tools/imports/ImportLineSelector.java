@@ -54,7 +54,7 @@ final class ImportLineSelector {
             return null;
         }
         EventLine read = file.parse(line);
-        hasExportedLines |= read.isExported();
+        hasExportedLines |= read.isExported() || ServerStateCheck.isRecord(read);
         ForgedSystemEventDetector.reject(read);
         if (read.stream().startsWith(Deadline.PREFIX)
                 && Deadline.isStoredRecord(read.name().getBytes(UTF_8), read.metadata())) {
