@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.text.ByteSearch;
@@ -26,54 +25,39 @@ public final class EventLineWriter implements AutoCloseable {
     /** Escapes could make the line of a larger event take more heap than the event. */
     private static final int MAX_PREPARED_BYTES = 1 << 10;
 
-    // Field names that are encoded only once.
-    private static final SerializedString STREAM = new SerializedString("stream");
-    private static final SerializedString NAME = new SerializedString("name");
-    private static final SerializedString TIMESTAMP = new SerializedString("timestamp");
-    private static final SerializedString PAYLOAD = new SerializedString("payload");
-    private static final SerializedString METADATA = new SerializedString("metadata");
-    private static final SerializedString EVENT_ID = new SerializedString("event_id");
-    private static final SerializedString PARTITION_KEY = new SerializedString("partition_key");
-    private static final SerializedString STREAM_VERSION = new SerializedString("stream_version");
-    private static final SerializedString PARTITION_ID = new SerializedString("partition_id");
-    private static final SerializedString PARTITION_SEQUENCE =
-            new SerializedString("partition_sequence");
-    private static final SerializedString ERASED = new SerializedString(EventLineReader.ERASED);
-
     private final JsonValidator document = JsonValidator.portable();
+    private final PlainEventLineEncoder plainLines =
+            new PlainEventLineEncoder(this::isOneLineOfJson);
     private final JsonGenerator generator;
-
-    /** The generator's target; null if that takes characters. */
-    private final @Nullable OutputStream bytesOut;
 
     private final boolean embedsAllJson;
     private final ByteArrayBuilder line = new ByteArrayBuilder(4 * MAX_PREPARED_BYTES);
     private @Nullable EventLineWriter lineWriter;
 
-    /** A stored event, with its texts in UTF-8. An erased event has its former name. */
+    /** A stored event. An erased event has its former name. */
     public record Event(
-            byte[] stream,
-            byte[] name,
+            String stream,
+            String name,
             boolean isErased,
             long millis,
             byte[] payload,
             byte[] metadata,
-            byte[] id,
-            byte[] partitionKey,
+            String id,
+            String partitionKey,
             long version,
             long partitionId,
             long sequence) {
         static Event of(RespValue.Dictionary reply) throws IOException {
             boolean isErased = reply.entries().containsKey(EventLineReader.ERASED);
             return new Event(
-                    reply.bytes("stream_id"),
-                    reply.bytes(isErased ? EventLineReader.ERASED : "event_name"),
+                    reply.text("stream_id"),
+                    reply.text(isErased ? EventLineReader.ERASED : "event_name"),
                     isErased,
                     reply.number("timestamp"),
                     reply.bytes("payload"),
                     reply.bytes("metadata"),
-                    reply.bytes("event_id"),
-                    reply.bytes("partition_key"),
+                    reply.text("event_id"),
+                    reply.text("partition_key"),
                     reply.number("stream_version"),
                     reply.number("partition_id"),
                     reply.number("partition_sequence"));
@@ -87,7 +71,6 @@ public final class EventLineWriter implements AutoCloseable {
      */
     public EventLineWriter(JsonGenerator generator, boolean embedsAllJson) {
         this.generator = generator;
-        this.bytesOut = generator.getOutputTarget() instanceof OutputStream out ? out : null;
         this.embedsAllJson = embedsAllJson;
         generator.setPrettyPrinter(null);
         generator.setRootValueSeparator(null);
@@ -97,56 +80,52 @@ public final class EventLineWriter implements AutoCloseable {
     }
 
     /** Returns the action that writes an event. A small event is encoded immediately. */
-    ScanCursor.Delivery prepare(Event event) throws IOException {
-        OutputStream out = bytesOut;
-        if (out == null || event.payload.length + event.metadata.length > MAX_PREPARED_BYTES) {
-            return () -> write(event);
+    ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
+        if (generator.getOutputTarget() instanceof OutputStream out
+                && encodeIfSmall(reply) instanceof byte[] bytes) {
+            return () -> {
+                generator.flush();
+                out.write(bytes);
+            };
+        }
+        Event event = Event.of(reply);
+        return () -> write(event);
+    }
+
+    private byte @Nullable [] encodeIfSmall(RespValue.Dictionary reply) throws IOException {
+        if (plainLines.encode(reply) instanceof byte[] bytes) {
+            return bytes;
+        }
+        if (reply.bytes("payload").length + reply.bytes("metadata").length > MAX_PREPARED_BYTES) {
+            return null;
         }
         if (lineWriter == null) {
             lineWriter =
                     new EventLineWriter(JsonPayloads.FACTORY.createGenerator(line), embedsAllJson);
         }
         line.reset();
-        lineWriter.write(event);
+        lineWriter.write(Event.of(reply));
         lineWriter.flush();
-        byte[] bytes = line.toByteArray();
-        return () -> {
-            generator.flush();
-            out.write(bytes);
-        };
+        return line.toByteArray();
     }
 
     public void write(Event event) throws IOException {
         generator.writeStartObject();
-        writeText(STREAM, event.stream);
-        writeText(NAME, event.isErased ? Tombstone.ERASED_NAME.getBytes(UTF_8) : event.name);
+        generator.writeStringField("stream", event.stream);
+        generator.writeStringField("name", event.isErased ? Tombstone.ERASED_NAME : event.name);
         if (event.isErased) {
-            writeText(ERASED, event.name);
+            generator.writeStringField(EventLineReader.ERASED, event.name);
         }
-        writeNumber(TIMESTAMP, event.millis);
-        writeData(PAYLOAD, event.payload);
-        writeData(METADATA, event.metadata);
-        writeText(EVENT_ID, event.id);
-        writeText(PARTITION_KEY, event.partitionKey);
-        writeNumber(STREAM_VERSION, event.version);
-        writeNumber(PARTITION_ID, event.partitionId);
-        writeNumber(PARTITION_SEQUENCE, event.sequence);
+        generator.writeNumberField("timestamp", event.millis);
+        writeData("payload", event.payload);
+        writeData("metadata", event.metadata);
+        generator.writeStringField("event_id", event.id);
+        generator.writeStringField("partition_key", event.partitionKey);
+        generator.writeNumberField("stream_version", event.version);
+        generator.writeNumberField("partition_id", event.partitionId);
+        generator.writeNumberField("partition_sequence", event.sequence);
         generator.writeEndObject();
         generator.writeRaw('\n');
-    }
-
-    private void writeNumber(SerializedString field, long value) throws IOException {
-        generator.writeFieldName(field);
-        generator.writeNumber(value);
-    }
-
-    private void writeText(SerializedString field, byte[] utf8) throws IOException {
-        generator.writeFieldName(field);
-        if (bytesOut != null && ByteSearch.endOfPlainAscii(utf8, 0, utf8.length) == utf8.length) {
-            generator.writeRawUTF8String(utf8, 0, utf8.length);
-        } else {
-            generator.writeString(new String(utf8, UTF_8));
-        }
     }
 
     /** Writes a deadline as one line, with the id of its stream's last event. */
@@ -155,8 +134,8 @@ public final class EventLineWriter implements AutoCloseable {
         generator.writeStringField("stream", deadline.stream().name());
         generator.writeStringField("deadline", new String(deadline.event().name(), UTF_8));
         generator.writeNumberField("due", deadline.dueMillis());
-        writeData(PAYLOAD, deadline.event().payload());
-        writeData(METADATA, deadline.event().metadata());
+        writeData("payload", deadline.event().payload());
+        writeData("metadata", deadline.event().metadata());
         generator.writeStringField("event_id", deadline.eventId());
         generator.writeStringField(
                 "partition_key", String.valueOf(deadline.stream().partitionKey()));
@@ -165,20 +144,20 @@ public final class EventLineWriter implements AutoCloseable {
         generator.writeRaw('\n');
     }
 
-    private void writeData(SerializedString field, byte[] data) throws IOException {
+    private void writeData(String field, byte[] data) throws IOException {
         if (data.length == 0) {
             return;
         }
-        if (bytesOut != null && isOneLineOfJson(data)) {
+        if (generator.getOutputTarget() instanceof OutputStream out && isOneLineOfJson(data)) {
             generator.writeFieldName(field);
             generator.writeRawValue(""); // the generator takes a raw value only as characters
             generator.flush();
-            bytesOut.write(data);
+            out.write(data);
             return;
         }
         Optional<String> text = JsonPayloads.decode(data);
         if (text.isEmpty() || isShorterAsBase64(text.get())) {
-            generator.writeBinaryField(field.getValue() + "_base64", data);
+            generator.writeBinaryField(field + "_base64", data);
             return;
         }
         String json = embedsAllJson ? UnpairedSurrogateReplacer.replaceIn(text.get()) : text.get();
@@ -189,8 +168,7 @@ public final class EventLineWriter implements AutoCloseable {
             generator.writeFieldName(field);
             generator.writeRawValue(json.replace('\n', ' ').replace('\r', ' ').strip());
         } else {
-            generator.writeFieldName(field);
-            generator.writeString(text.get());
+            generator.writeStringField(field, text.get());
         }
     }
 

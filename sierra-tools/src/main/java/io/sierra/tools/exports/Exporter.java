@@ -99,9 +99,8 @@ final class Exporter implements ScanMerger.Receiver {
 
     @Override
     public ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
-        EventLineWriter.Event event = EventLineWriter.Event.of(reply);
         written++;
-        ScanCursor.Delivery delivery = writer.prepare(event);
+        ScanCursor.Delivery delivery = writer.prepare(reply);
         return order == null ? delivery : order.guard(reply, delivery);
     }
 

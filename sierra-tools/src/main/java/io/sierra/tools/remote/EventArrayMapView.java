@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +24,7 @@ final class EventArrayMapView extends AbstractMap<String, RespValue> {
                     .map(field -> field.key().intern())
                     .toList();
 
-    private static final Map<Object, Integer> INDEXES =
-            IntStream.range(0, KEYS.size()).boxed().collect(Collectors.toMap(KEYS::get, i -> i));
+    private static final Object[] INTERNED_KEYS = KEYS.toArray();
     private static final RespValue NO_BYTES = new RespValue.Text(new byte[0]);
 
     /** The option that makes a scan return rows. */
@@ -47,12 +45,22 @@ final class EventArrayMapView extends AbstractMap<String, RespValue> {
 
     @Override
     public @Nullable RespValue get(Object key) {
-        Integer index = INDEXES.get(key);
-        RespValue value = index == null || index >= values.size() ? null : values.get(index);
+        int index = indexOf(key);
+        RespValue value = index < 0 || index >= values.size() ? null : values.get(index);
         if (value instanceof RespValue.Null) {
             return "erased".equals(key) ? null : NO_BYTES;
         }
         return value;
+    }
+
+    /** Callers pass constants, which a comparison of references finds faster than a hash table. */
+    private static int indexOf(Object key) {
+        for (int i = 0; i < INTERNED_KEYS.length; i++) {
+            if (INTERNED_KEYS[i] == key) {
+                return i;
+            }
+        }
+        return KEYS.indexOf(key);
     }
 
     @Override

@@ -109,8 +109,8 @@ public final class ReconnectingClient implements AutoCloseable {
     }
 
     /**
-     * Starts reads that the caller will probably send next, one at a time. Discards the replies of
-     * the previous prefetch that were not used.
+     * Starts reads that the caller will probably send next, one at a time. Discards the unused
+     * replies of earlier prefetches, unless their commands are listed again.
      */
     public void prefetch(List<List<Object>> commands) {
         try {

@@ -111,25 +111,40 @@ public final class RespClient implements AutoCloseable {
 
     /** Sends one command, given as strings or byte arrays, and waits for its reply. */
     public RespValue call(Object... arguments) throws IOException {
-        readPrefetched();
-        RespValue reply = prefetched.remove(List.of(arguments));
+        List<Object> command = List.of(arguments);
+        while (!unread.isEmpty() && !prefetched.containsKey(command)) {
+            readNextPrefetched();
+        }
+        RespValue reply = prefetched.remove(command);
         return reply != null ? reply : connection.call(arguments);
     }
 
     /**
-     * Sends a few short commands, whose replies {@link #call} returns once. Replaces earlier ones.
+     * Sends a few short commands, whose replies {@link #call} returns once. Keeps the earlier ones
+     * that are listed again, and discards the others.
      */
     void prefetch(List<List<Object>> commands) throws IOException {
-        readPrefetched();
-        prefetched.clear();
-        unread.addAll(commands);
-        sendAll(commands);
+        if (!commands.containsAll(unread)) {
+            readPrefetched();
+        }
+        prefetched.keySet().retainAll(commands);
+        List<List<Object>> added =
+                commands.stream()
+                        .filter(command ->
+                                !unread.contains(command) && !prefetched.containsKey(command))
+                        .toList();
+        unread.addAll(added);
+        sendAll(added);
     }
 
     private void readPrefetched() throws IOException {
         while (!unread.isEmpty()) {
-            prefetched.put(unread.remove(), connection.reader().read());
+            readNextPrefetched();
         }
+    }
+
+    private void readNextPrefetched() throws IOException {
+        prefetched.put(unread.remove(), connection.reader().read());
     }
 
     /**

@@ -54,7 +54,6 @@ public final class ScanCursor {
     /** True while the server applies {@link ExportScanSpec.Filters#untilDeadline()}. */
     private boolean isBeforeDeadline;
 
-    /** The commands that the next page probably needs. */
     private List<List<Object>> nextCommands = List.of();
 
     ScanCursor(
@@ -92,8 +91,9 @@ public final class ScanCursor {
         return hasMore && !buffer.isEmpty() ? buffer.getLast().sortNanos : Long.MAX_VALUE;
     }
 
-    void prefetch() {
-        link.prefetch(hasMore ? nextCommands : List.of());
+    /** Returns the commands that the next page probably needs. */
+    List<List<Object>> nextCommands() {
+        return hasMore ? nextCommands : List.of();
     }
 
     /** Call after {@link #hasNext} has read a page. */

@@ -3,6 +3,7 @@ package io.sierra.tools.remote;
 import io.sierra.client.resp.RespValue;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -62,11 +63,26 @@ public final class ScanMerger {
                 receiver.onEnd(scans.get(index));
             }
             if (readsPage && opened == scans.size()) {
-                Collections.min(cursors, Comparator.comparingLong(ScanCursor::refillNanos))
-                        .prefetch();
+                link.prefetch(commandsOfNextPages(cursors));
             }
             cursors.get(index).prepare();
         }
         return readsFractions || scans.size() == 1;
+    }
+
+    /**
+     * Returns the commands of the two pages that the merge needs next. With only one, the server
+     * would be idle while the merge parses that page.
+     */
+    private static List<List<Object>> commandsOfNextPages(List<ScanCursor> cursors) {
+        List<ScanCursor> others = new ArrayList<>(cursors);
+        List<List<Object>> commands = new ArrayList<>();
+        for (int page = 0; page < 2 && !others.isEmpty(); page++) {
+            ScanCursor next =
+                    Collections.min(others, Comparator.comparingLong(ScanCursor::refillNanos));
+            others.remove(next);
+            commands.addAll(next.nextCommands());
+        }
+        return commands;
     }
 }

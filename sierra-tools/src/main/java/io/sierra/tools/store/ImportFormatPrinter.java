@@ -34,14 +34,14 @@ final class ImportFormatPrinter implements SegmentFramePrinter {
         if (isOfStream || !isInternalRecord(frame)) {
             writer.write(
                     new EventLineWriter.Event(
-                            frame.streamId().utf8(),
-                            frame.nameBytes(),
+                            frame.streamId().toString(),
+                            new String(frame.nameBytes(), UTF_8),
                             frame.isErased(),
                             time(frame).toEpochMilli(),
                             frame.payloadBytes(),
                             frame.metadataBytes(),
-                            eventId(frame).toString().getBytes(UTF_8),
-                            frame.partitionKey().toString().getBytes(UTF_8),
+                            eventId(frame).toString(),
+                            frame.partitionKey().toString(),
                             frame.streamVersion(),
                             frame.partitionId(),
                             frame.partitionSequence()));

@@ -95,14 +95,14 @@ final class EventLineWriterTest {
         try (EventLineWriter writer = new EventLineWriter(generator, embedsAllJson)) {
             writer.write(
                     new EventLineWriter.Event(
-                            "s".getBytes(UTF_8),
-                            "A".getBytes(UTF_8),
+                            "s",
+                            "A",
                             /* isErased= */ false,
                             1,
                             payload,
                             payload,
-                            "id".getBytes(UTF_8),
-                            "key".getBytes(UTF_8),
+                            "id",
+                            "key",
                             0,
                             0,
                             0));
