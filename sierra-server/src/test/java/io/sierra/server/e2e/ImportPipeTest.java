@@ -120,6 +120,43 @@ final class ImportPipeTest {
         }
     }
 
+    @Test
+    void streamWhoseTimesFall_isJudgedAtTheEndOfThePipe() throws Exception {
+        String line = "{\"stream\":\"%s\",\"name\":\"E\",\"timestamp\":\"2024-05-0%dT00:00Z\"}\n";
+        try (ServerProcess tool = startImport()) {
+            tool.send(line.formatted("first", 1));
+            awaitVersion("first", 0);
+            tool.send(line.formatted("s", 3) + line.formatted("s", 2));
+            tool.awaitLine("stream s may be out of order");
+            tool.send(line.formatted("s", 1));
+            tool.closeInput();
+
+            assertThat(tool.awaitExit()).isOne();
+            assertThat(String.join("\n", tool.log()))
+                    .contains("newest first", "only the first lines were imported");
+            assertThat(call("ESVER", "s")).doesNotStartWith(":");
+        }
+    }
+
+    @Test
+    void lineOfAnEarlierPipe_isNotSkippedSilently() throws Exception {
+        String line = "{\"stream\":\"s\",\"name\":\"E\",\"payload\":%d}\n";
+        for (int run = 0; run < 2; run++) {
+            try (ServerProcess tool = startImport()) {
+                tool.send(line.formatted(10) + line.formatted(run));
+                if (run == 0) {
+                    awaitVersion("s", 1);
+                } else {
+                    tool.awaitLine("--source WORD");
+                }
+                tool.closeInput();
+
+                assertThat(tool.awaitExit()).as("%s", tool.log()).isEqualTo(run);
+            }
+        }
+        assertThat(call("ESVER", "s")).startsWith(":1");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", ",\"stream_version\":1"})
     void pipe_waitsOnlyFromATrimmedStream_andASignalReportsTheWaitingLines(String version)
