@@ -240,6 +240,24 @@ final class ImportAfterTrimTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"--skip-bad", "--ignore-versions"})
+    void trimsOfTheSource_areAcceptedOnlyByTheirOwnOptions(String other) throws IOException {
+        appendToSource("a", "b");
+        source.call("ETRIM", "s", "KEEP", 1);
+        assertRejected(target.importFrom(export(), other), "--renumber");
+        succeeds(target.importFrom(export(), other, "--renumber"));
+        source.call("ETRIM", "s", "ALL");
+        appendToSource("c");
+
+        assertThat(target.importFrom(export(), other, "--renumber").err())
+                .contains("--keep-deleted", "  ETRIM s ALL FORCE");
+        assertThat(target.payloads("s")).containsExactly("b");
+        target.call("ETRIM", "s", "ALL", "FORCE");
+        succeeds(target.importFrom(export(), other, "--renumber"));
+        assertThat(target.payloads("s")).containsExactly("c");
+    }
+
     @Test
     void streamWithoutEvents_keepsTheStateOfItsSnapshot() throws IOException {
         appendToSource("a", "b");

@@ -63,7 +63,7 @@ public final class ImportOptions {
             names = "--ignore-versions",
             description =
                     "Append in the order of the file, even if the versions or times contradict"
-                            + " that order, and do not compare the streams with the store.")
+                            + " that order or the stored events.")
     private boolean ignoresVersions;
 
     @Option(

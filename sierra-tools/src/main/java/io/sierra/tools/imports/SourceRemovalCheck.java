@@ -56,9 +56,9 @@ final class SourceRemovalCheck {
         long limit = Math.min(Math.min(firstKept, end), trim.lastVersion() + 1);
         long kept = firstNewerThan(trim.latestMillis(), stream, bounds.first(), limit);
         if (kept == end && bounds.begins() < end && trim.lastDeletedVersion() >= end - 1) {
-            commands.add(RedisCliCommand.of(stream.command("ETRIM", "ALL")));
+            commands.add(RedisCliCommand.of(stream.command("ETRIM", "ALL", "FORCE")));
         } else if (kept > bounds.first()) {
-            commands.add(RedisCliCommand.of(stream.command("ETRIM", "BEFORE", kept)));
+            commands.add(RedisCliCommand.of(stream.command("ETRIM", "BEFORE", kept, "FORCE")));
         }
     }
 

@@ -59,7 +59,7 @@ final class StoreComparisonCheck {
     private boolean isNeeded(ImportFileValidator validated) throws IOException {
         ImportFileSummary prescan = job.prescan();
         if (job.options().ignoresVersions()) {
-            return prescan.hasAnonymousLines() && !isEmpty(job.link());
+            return !prescan.trims().byStream().isEmpty() || (prescan.hasAnonymousLines() && !isEmpty(job.link()));
         }
         boolean mayRenumber =
                 validated.mayBeRenumbered(prescan.hasExportedEvents())
@@ -90,16 +90,13 @@ final class StoreComparisonCheck {
                                 conflict.reason());
             }
         }
-        if (job.options().ignoresVersions()) {
-            return;
-        }
         for (StreamMatch match : comparison.matches()) {
             if (match.isRenumbered() && comparison.conflictOf(match) == null) {
                 renumbered.add(match.stream());
             }
         }
         compareTrims(slice, comparison);
-        if (!job.options().keepsDeleted()) {
+        if (!job.options().keepsDeleted() && !job.options().ignoresVersions()) {
             removals.check(slice, comparison);
         }
     }

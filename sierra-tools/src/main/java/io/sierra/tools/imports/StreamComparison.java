@@ -120,7 +120,12 @@ final class StreamComparison {
     private boolean isCompared(ImportBatch.Item item) {
         ImportOptions options = job.options();
         EventLine line = item.event();
-        return isAnonymous(item) || options.checksVersionOf(line) || options.checksTimeOf(line);
+        return isAnonymous(item) || options.checksVersionOf(line) || options.checksTimeOf(line) || (line.isExported() && isTrimmedInSource(line.streamRef()));
+    }
+
+    /** Such a stream is compared even with {@code --ignore-versions}, to find what it has lost. */
+    private boolean isTrimmedInSource(StreamRef stream) {
+        return job.prescan().trims().byStream().containsKey(stream);
     }
 
     private boolean isAnonymous(ImportBatch.Item item) {
@@ -167,7 +172,7 @@ final class StreamComparison {
         }
         RespValue.Dictionary stored = reply.asDictionary();
         Long millis = item.event().timestampMillis();
-        if (millis != null && millis != stored.number("timestamp")) {
+        if (millis != null && millis != stored.number("timestamp") && !job.options().ignoresVersions()) {
             onProblem.accept(
                     item.location(),
                     "the event is already stored with another timestamp, for example because its"
@@ -208,7 +213,8 @@ final class StreamComparison {
     }
 
     StreamMatch.@Nullable Conflict conflictOf(StreamMatch match) {
-        return match.conflict(base, job.options().appendsOlder());
+        boolean isWaived = job.options().ignoresVersions() && isTrimmedInSource(match.stream());
+        return isWaived ? null : match.conflict(base, job.options().appendsOlder());
     }
 
     /** Returns the match of the stream with this hash, or null if it has had no line. */
