@@ -139,6 +139,18 @@ final class ImportPipeTest {
     }
 
     @Test
+    void doubledBackslashes_areNotStored() throws Exception {
+        try (ServerProcess tool = startImport()) {
+            tool.send("{\"stream\":\"s\",\"name\":\"E\",\"payload\":\"a\\\\nb\"}\n");
+            tool.awaitLine("--format jsonl");
+            tool.closeInput();
+
+            assertThat(tool.awaitExit()).isOne();
+            assertThat(call("ESVER", "s")).doesNotStartWith(":");
+        }
+    }
+
+    @Test
     void lineOfAnEarlierPipe_isNotSkippedSilently() throws Exception {
         String line = "{\"stream\":\"s\",\"name\":\"E\",\"payload\":%d}\n";
         for (int run = 0; run < 2; run++) {

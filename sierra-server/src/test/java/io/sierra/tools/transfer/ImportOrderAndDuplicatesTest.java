@@ -95,7 +95,16 @@ final class ImportOrderAndDuplicatesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"a b, a c", "a b, a", "a b, b", "a b, b c", "a b c, x b", "a b c, b"})
+    @CsvSource({
+        "a b, a c",
+        "a b, a",
+        "a b, b",
+        "a b, b c",
+        "a b c, x b",
+        "a b c, b",
+        "a b c, a c d",
+        "a b c, a c b"
+    })
     void secondFileThatSharesLines_needsASource(String first, String second) throws IOException {
         load(first);
 
@@ -116,6 +125,24 @@ final class ImportOrderAndDuplicatesTest {
         assertThat(load("a b").out()).contains("0 new, 2 already there");
         assertThat(load("a b c").exitCode()).isZero();
         assertThat(stored()).isEqualTo("aabxc");
+    }
+
+    @Test
+    void lineWithoutATime_followsEventsWhoseTimesFall() throws IOException {
+        load("a2 b1", "--ignore-versions");
+
+        assertThat(load("c").exitCode()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a b", "a1 b2"})
+    void importThatBeganWithASource_needsThatSource(String lines) throws IOException {
+        load(lines, "--source=events.csv");
+
+        assertThat(load(lines + " c").err()).contains("the --source of the earlier import");
+        assertThat(load(lines + " c", "--ignore-versions").exitCode()).isOne();
+        assertThat(load(lines + " c", "--source=events.csv").exitCode()).isZero();
+        assertThat(stored()).isEqualTo("abc");
     }
 
     @Test

@@ -314,9 +314,15 @@ final class VersionedImportTest {
                         server.address(), "NOPERM no", command -> command.contains("ESCAN"))) {
             String file = write("3c").toString();
             assertThat(proxy.run(directory, "import", file, "--map=payload=data").err())
-                    .contains("+escan", "--ignore-versions");
+                    .contains("+escan", "--ignore-versions", "--source");
             assertThat(stored()).isEqualTo("ab");
-            proxy.run(directory, "import", file, "--map=payload=data", "--ignore-versions");
+            proxy.run(
+                    directory,
+                    "import",
+                    file,
+                    "--map=payload=data",
+                    "--ignore-versions",
+                    "--source=x");
         }
         assertThat(stored()).isEqualTo("abc");
     }
@@ -329,6 +335,30 @@ final class VersionedImportTest {
                                 "--from-time=1970-01-01T00:00:10Z",
                                 "--prefix=none"))
                 .exists();
+    }
+
+    @Test
+    void ignoreVersions_doesNotDoubleTheLinesOfAnImportWithASource() throws IOException {
+        source = Source.PLAIN;
+        load("1a 3c", "--source=events.csv");
+
+        assertThat(load("1a 2b 3c", "--ignore-versions").err()).contains("--source");
+        load("1a 2b 3c", "--ignore-versions", "--source=events.csv");
+        assertThat(stored()).isEqualTo("acb");
+    }
+
+    @Test
+    void userWithoutEslife_doesNotTakeAMissingLineForExpired() throws IOException {
+        source = Source.WITH_IDS;
+        load("0a 2c");
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(), "NOPERM no", command -> command.contains("ESLIFE"))) {
+            String file = write("0a 1b 2c").toString();
+
+            assertThat(proxy.run(directory, "import", file, "--map=payload=data").err())
+                    .contains("version 1 of stream", "nothing was imported");
+        }
     }
 
     @Test

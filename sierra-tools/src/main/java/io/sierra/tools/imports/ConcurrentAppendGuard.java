@@ -44,9 +44,7 @@ final class ConcurrentAppendGuard {
         if (options.checksVersionOf(line)
                 || (prescan.hasVersions() && !options.ignoresVersions())) {
             long hash = line.streamHash();
-            if (position == ends.get(hash)) {
-                expect(hash, position + 1);
-            }
+            expect(hash, Math.max(ends.get(hash), position + 1));
         }
     }
 

@@ -3,17 +3,16 @@ package io.sierra.tools.imports;
 import io.sierra.client.resp.RespValue;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.EventLine;
+import io.sierra.tools.remote.StreamBounds;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Gatherers;
 
 /**
  * Compares the contents of lines with stored events, where the ids do not settle whether a line is
@@ -24,6 +23,9 @@ import java.util.stream.Gatherers;
  * equals an event anywhere else, the line is ambiguous.
  */
 final class ContentMatcher {
+    /** Bounds the memory, because each gap takes a page of events. */
+    private static final int GAPS_PER_ROUND = 32;
+
     private record Candidate(StreamComparison.Line line, long position) {}
 
     private final ImportJob job;
@@ -41,10 +43,25 @@ final class ContentMatcher {
                         .filter(line -> line.isFirstOfStream && line.isMissing())
                         .filter(line -> line.match.bounds().exists())
                         .toList();
-        readEnds(first.stream().map(line -> line.match).toList());
-        placeByVersion(lines.stream().filter(ContentMatcher::mayBeginStoredLines).toList());
-        placeAfterStoredLines(lines);
+        readEnds(
+                lines.stream()
+                        .filter(ContentMatcher::needsEnds)
+                        .map(line -> line.match)
+                        .distinct()
+                        .toList());
+        if (!job.options().ignoresVersions()) {
+            placeByVersion(lines.stream().filter(ContentMatcher::mayBeginStoredLines).toList());
+            placeAfterStoredLines(lines);
+        }
         search(first.stream().filter(this::needsSearch).toList());
+    }
+
+    /** Without the permission for {@code ESLIFE}, every stream seems to have lost its events. */
+    private static boolean needsEnds(StreamComparison.Line line) {
+        StreamBounds bounds = line.match.bounds();
+        return line.isMissing()
+                && !line.match.knowsEnds()
+                && (line.isFirstOfStream ? bounds.exists() : bounds.hasLostEvents());
     }
 
     private void readEnds(List<StreamMatch> matches) throws IOException {
@@ -93,7 +110,7 @@ final class ContentMatcher {
             boolean fitsFromOne =
                     !base.isZero() && equal.contains(new Candidate(line, version - 1));
             if (fitsFromZero && fitsFromOne && version > line.match.oldest() + 1) {
-                line.match.onAmbiguous(line.item);
+                line.match.onAmbiguousVersion(line.item);
             } else if (fitsFromOne) {
                 setPosition(line, version - 1);
                 if (version == line.match.end()) {
@@ -175,7 +192,7 @@ final class ContentMatcher {
                 || (millis != null && millis > line.match.newestMillis())) {
             return false;
         }
-        if (event.streamVersion() < 0) {
+        if (!job.options().checksVersionOf(event)) {
             return job.options().source() == null;
         }
         if (line.match.knowsSourceVersion()) {
@@ -193,8 +210,14 @@ final class ContentMatcher {
                         .toList();
         MatchingEventSearch.runAll(searches, job.link());
         for (int i = 0; i < lines.size(); i++) {
-            if (searches.get(i).isFound()) {
-                lines.get(i).match.onAmbiguous(lines.get(i).item);
+            StreamComparison.Line line = lines.get(i);
+            if (!searches.get(i).isFound()) {
+                continue;
+            }
+            if (job.options().checksVersionOf(line.item.event())) {
+                line.match.onAmbiguousVersion(line.item);
+            } else {
+                line.match.onAmbiguous(line.item.location().lineNumber());
             }
         }
     }
@@ -203,28 +226,24 @@ final class ContentMatcher {
      * Lines that only their contents identify count as stored if the file has everything that the
      * earlier import appended to their stream. Otherwise two files merely begin alike.
      */
-    void checkContinuations(Collection<StreamMatch> matches) throws IOException {
-        Iterable<List<StreamMatch>> batches =
-                matches.stream()
-                                .filter(StreamMatch::continuesAfterAnonymousLine)
-                                .gather(Gatherers.windowFixed(Importer.BATCH_LINES))
-                        ::iterator;
-        for (List<StreamMatch> batch : batches) {
+    void checkGaps(List<StreamMatch.Gap> gaps) throws IOException {
+        for (int start = 0; start < gaps.size(); start += GAPS_PER_ROUND) {
+            List<StreamMatch.Gap> round =
+                    gaps.subList(start, Math.min(gaps.size(), start + GAPS_PER_ROUND));
             Iterator<List<RespValue.Dictionary>> pages =
-                    read(batch.stream().map(ContentMatcher::scanAfterStoredLines).toList());
-            for (StreamMatch match : batch) {
-                for (RespValue.Dictionary next : pages.next()) {
-                    if (EventIdGenerator.mayBeDerived(next.text("event_id"))) {
-                        match.onDifferentContinuation();
+                    read(round.stream().map(ContentMatcher::scanOf).toList());
+            for (StreamMatch.Gap gap : round) {
+                for (RespValue.Dictionary event : pages.next()) {
+                    if (EventIdGenerator.mayBeDerived(event.text("event_id"))) {
+                        gap.match().onAmbiguous(gap.lineNumber());
                     }
                 }
             }
         }
     }
 
-    private static List<Object> scanAfterStoredLines(StreamMatch match) {
-        return match.stream()
-                .command("ESCAN", match.lastStored() + 1, "+", "COUNT", 1, "PREVIEW", 0);
+    private static List<Object> scanOf(StreamMatch.Gap gap) {
+        return gap.match().stream().command("ESCAN", gap.first(), gap.last(), "PREVIEW", 0);
     }
 
     private Iterator<List<RespValue.Dictionary>> read(List<List<Object>> scans) throws IOException {
@@ -235,9 +254,8 @@ final class ContentMatcher {
                         "the file has streams that are already in the store, and comparing them"
                                 + " needs the permission +escan and read access to the streams: "
                                 + error.message()
-                                + ". To append without a comparison, add --ignore-versions, and"
-                                + " for lines without event_id, stream_version and timestamp also"
-                                + " --source WORD");
+                                + ". To append without a comparison, add --ignore-versions, and for"
+                                + " lines without event_id also --source WORD");
             }
             pages.add(StreamRef.eventsOf(page));
         }

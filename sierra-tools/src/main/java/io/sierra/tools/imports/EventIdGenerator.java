@@ -28,6 +28,9 @@ import org.agrona.collections.Long2LongHashMap;
  * counter. That changes their ids, but the ids remain distinct and reproducible.
  */
 final class EventIdGenerator {
+    /** The typical memory for a line while the table grows. */
+    static final int LINE_BYTES = 48;
+
     private static final int ENTRY_BYTES = 2 * Long.BYTES;
 
     /** Replaces the number of identical lines for the first line of a stream. */

@@ -21,8 +21,7 @@ final class ImportFileSummary {
     private final Set<StreamRef> snapshots = new HashSet<>();
     private final SourceTrims trims = new SourceTrims();
     private final LongHashSet streamsWithDeadlines = new LongHashSet();
-    private final ImportOptions options;
-    private boolean hasAnonymousLines;
+    private long linesWithoutId;
     private boolean hasCheckpoints;
     private boolean hasExportedEvents;
     private long lines;
@@ -34,17 +33,13 @@ final class ImportFileSummary {
     /** The versions of these lines in the store, only for streams with snapshots or erasures. */
     private final Long2LongHashMap positions = new Long2LongHashMap(-1);
 
-    ImportFileSummary(ImportOptions options) {
-        this.options = options;
-    }
-
     void add(ImportFileReader.Location location, EventLine event, PartitionKeyMapper keyMapper) {
         lines = location.lineNumber();
         if (event.isDeadline()) {
             streamsWithDeadlines.add(event.streamHash());
             return;
         }
-        hasAnonymousLines |= event.eventId() == null && options.isAnonymous(event);
+        linesWithoutId += event.eventId() == null ? 1 : 0;
         if (event.streamVersion() >= 0 && !event.isExported()) {
             lowestVersion = Math.min(lowestVersion, event.streamVersion());
         }
@@ -80,9 +75,8 @@ final class ImportFileSummary {
         return lowestVersion == 0;
     }
 
-    /** Returns true if only its contents tell some line from other events. */
-    boolean hasAnonymousLines() {
-        return hasAnonymousLines;
+    long linesWithoutId() {
+        return linesWithoutId;
     }
 
     SourceTrims trims() {

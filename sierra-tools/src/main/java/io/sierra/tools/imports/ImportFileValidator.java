@@ -6,7 +6,6 @@ import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
-import io.sierra.tools.format.EventLineReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -15,7 +14,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +33,7 @@ public final class ImportFileValidator {
     private final SubMillisecondSequencer order = new SubMillisecondSequencer();
     private final LongSummaryStatistics times = new LongSummaryStatistics();
     private final Map<String, Long> names = new TreeMap<>();
+    private final DoubledBackslashCheck backslashes;
     private long events;
     private long streams;
     private long gaps;
@@ -42,11 +41,6 @@ public final class ImportFileValidator {
 
     /** Follows the times during the first pass; null once that takes too much memory. */
     private @Nullable NewestFirstCheck trends;
-
-    /** The number of lines with doubled backslashes; -1 after a line with a single backslash. */
-    private long doubled;
-
-    private ImportFileReader.@Nullable Location firstDoubled;
 
     private interface LineHandler {
         void accept(EventLine event, ChunkedBuffer text, ImportFileReader file)
@@ -70,6 +64,7 @@ public final class ImportFileValidator {
         this.keyRule = keyRule;
         this.partitions = partitions;
         this.log = log;
+        this.backslashes = new DoubledBackslashCheck(options);
         this.trends = new NewestFirstCheck(options, Slice.ALL);
     }
 
@@ -92,12 +87,9 @@ public final class ImportFileValidator {
         if (order.hasLateLines()) {
             checkTimes(tableBytes);
         }
-        if (doubled > 0 && options.format() == null) {
-            log.problem(
-                    Objects.requireNonNull(firstDoubled),
-                    "all backslashes in the file are doubled, which may have altered its text: "
-                            + EventLineReader.COPY_HINT
-                            + "; if the file is correct, add --format jsonl");
+        ImportFileReader.Location doubled = backslashes.firstSuspect();
+        if (doubled != null) {
+            log.problem(doubled, DoubledBackslashCheck.PROBLEM);
         }
         if (log.problems() == 0) {
             order.report(log);
@@ -250,11 +242,7 @@ public final class ImportFileValidator {
         if (event.timestampMillis() != null) {
             times.accept(event.timestampMillis());
         }
-        if (doubled >= 0 && !event.isExported() && !file.isCsv()) {
-            int pairs = text.doubledBackslashes();
-            doubled = pairs < 0 ? -1 : doubled + Math.min(pairs, 1);
-            firstDoubled = firstDoubled == null && pairs > 0 ? file.location() : firstDoubled;
-        }
+        backslashes.add(event, text, file);
     }
 
     /** Returns true if an empty store could give a line a version that needs {@code --renumber}. */

@@ -19,7 +19,7 @@ record ImportJob(
         ImportFileSummary prescan) {
 
     ImportJob withEmptySummary() {
-        return new ImportJob(input, link, options, log, keyRule, new ImportFileSummary(options));
+        return new ImportJob(input, link, options, log, keyRule, new ImportFileSummary());
     }
 
     /** Creates the selector for one pass over the input. */

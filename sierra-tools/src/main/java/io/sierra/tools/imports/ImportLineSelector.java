@@ -27,6 +27,7 @@ final class ImportLineSelector {
     private final CheckpointImporter checkpoints = new CheckpointImporter();
 
     private final EventIdGenerator derivedIds;
+    private Slice slice = Slice.ALL;
     private boolean hasExportedLines;
     private long skippedUserLines;
     private long skippedErasures;
@@ -47,6 +48,11 @@ final class ImportLineSelector {
         this.keyMapper = new PartitionKeyMapper(keyRule);
     }
 
+    /** Makes this pass skip the lines of all other streams. */
+    void restrictTo(Slice streams) {
+        slice = streams;
+    }
+
     /** Returns the event to append for the line that was just read, or null if there is none. */
     ImportBatch.@Nullable Item itemOf(ChunkedBuffer line, ImportFileReader file)
             throws IOException, BadLineException {
@@ -62,6 +68,9 @@ final class ImportLineSelector {
             return null;
         }
         EventLine remapped = keyMapper.remap(read);
+        if (!slice.contains(remapped.streamHash())) {
+            return null;
+        }
         if (remapped.isDeadline()) {
             return new ImportBatch.Item(file.location(), remapped);
         }

@@ -48,7 +48,7 @@ final class ImportedDataVerifier implements ScanMerger.Receiver {
 
     /** Returns the number of lines that were compared. */
     long verify(ImportInput input) throws IOException {
-        ImportFileSummary prescan = new ImportFileSummary(options);
+        ImportFileSummary prescan = new ImportFileSummary();
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         new ImportFileValidator(input, options, keyRule, link.partitionCount(), log)
                 .validate(

@@ -80,7 +80,7 @@ public final class Importer implements AutoCloseable {
         this.log = log;
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
-        this.prescan = new ImportFileSummary(options);
+        this.prescan = new ImportFileSummary();
         this.guard = new ConcurrentAppendGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
@@ -321,6 +321,9 @@ public final class Importer implements AutoCloseable {
                     selector.erasureImporter().onRead(item.event());
                 }
                 items.add(item);
+                if (pipe != null) {
+                    pipe.onLine(item.event(), line, file);
+                }
             }
             return true;
         } catch (BadLineException e) {

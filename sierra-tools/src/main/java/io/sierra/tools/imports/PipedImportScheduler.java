@@ -1,5 +1,7 @@
 package io.sierra.tools.imports;
 
+import io.sierra.tools.format.ChunkedBuffer;
+import io.sierra.tools.format.EventLine;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,7 @@ final class PipedImportScheduler {
 
     private final ImportJob job;
     private final PipedLineCheck check;
+    private final DoubledBackslashCheck backslashes;
     private final ImportLineSelector selector;
     private final Destination destination;
 
@@ -33,8 +36,14 @@ final class PipedImportScheduler {
             Destination destination) {
         this.job = job;
         this.check = new PipedLineCheck(job, guard);
+        this.backslashes = new DoubledBackslashCheck(job.options());
         this.selector = selector;
         this.destination = destination;
+    }
+
+    /** Takes the text of a line that is added to the next batch. */
+    void onLine(EventLine event, ChunkedBuffer text, ImportFileReader file) {
+        backslashes.add(event, text, file);
     }
 
     /** Takes the next batch of lines. */
@@ -43,10 +52,7 @@ final class PipedImportScheduler {
             destination.store(items);
             return;
         }
-        PipedLineCheck.Wait wait =
-                selector.hasExportedLines()
-                        ? new PipedLineCheck.Wait(0, "the input has lines of an export")
-                        : check.check(items);
+        PipedLineCheck.Wait wait = firstToWait(items);
         if (wait == null) {
             destination.store(items);
             return;
@@ -63,6 +69,18 @@ final class PipedImportScheduler {
         destination.validateCopy();
         firstWaiting = null;
         destination.store(job.prescan().tombstones().applyAll(rest, selector::countDeleted));
+    }
+
+    private PipedLineCheck.@Nullable Wait firstToWait(List<ImportBatch.Item> items)
+            throws IOException {
+        if (selector.hasExportedLines()) {
+            return new PipedLineCheck.Wait(0, "the input has lines of an export");
+        }
+        if (backslashes.firstSuspect() != null) {
+            return new PipedLineCheck.Wait(
+                    0, "all backslashes so far are doubled (--format jsonl accepts them)");
+        }
+        return check.check(items);
     }
 
     /** Reports the lines that are still waiting when the import ends. */

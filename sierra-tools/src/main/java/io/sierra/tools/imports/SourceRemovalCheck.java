@@ -156,11 +156,11 @@ final class SourceRemovalCheck {
         List<String> refusals = new ArrayList<>();
         if (!commands.isEmpty()) {
             refusals.add(
-                    "this store has events or deadlines that the source of the file has deleted,"
-                            + " trimmed or canceled, and an import deletes nothing. To keep them,"
-                            + " add --keep-deleted. If they stem from an earlier copy of that"
-                            + " source, you can instead remove them with these commands, and repeat"
-                            + " the import:"
+                    "this store has events or deadlines that the source of the file seems to have"
+                        + " deleted, trimmed or canceled, and an import deletes nothing. To keep"
+                        + " them, add --keep-deleted. If this store is a copy of that source, and"
+                        + " the file is an export without filters, you can instead remove them with"
+                        + " these commands, and repeat the import:"
                             + commands.stream()
                                     .sorted()
                                     .map("%n  %s"::formatted)
@@ -168,7 +168,8 @@ final class SourceRemovalCheck {
         }
         if (!expiredPrefixes.isEmpty()) {
             refusals.add(
-                    "this store has events that have expired in the source of the file, in the"
+                    "this store has events that seem to have expired in the source of the file, in"
+                            + " the"
                             + " streams %s. To keep them until they expire here, add --keep-deleted."
                                     .formatted(
                                             ControlCharacters.escape(

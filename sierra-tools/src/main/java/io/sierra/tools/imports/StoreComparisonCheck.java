@@ -48,10 +48,10 @@ final class StoreComparisonCheck {
         if (job.prescan().hasVersionZero()) {
             base.add(/* version= */ 0, /* position= */ 0);
         }
-        for (Slice slice :
-                Slice.toFit(
-                        validated.streams() * StreamComparison.STREAM_BYTES,
-                        2 * ImportFileValidator.TABLE_BYTES)) {
+        long tableBytes =
+                validated.streams() * StreamComparison.STREAM_BYTES
+                        + job.prescan().linesWithoutId() * EventIdGenerator.LINE_BYTES;
+        for (Slice slice : Slice.toFit(tableBytes, 2 * ImportFileValidator.TABLE_BYTES)) {
             compare(slice);
         }
     }
@@ -59,7 +59,10 @@ final class StoreComparisonCheck {
     private boolean isNeeded(ImportFileValidator validated) throws IOException {
         ImportFileSummary prescan = job.prescan();
         if (job.options().ignoresVersions()) {
-            return !prescan.trims().byStream().isEmpty() || (prescan.hasAnonymousLines() && !isEmpty(job.link()));
+            return !prescan.trims().byStream().isEmpty()
+                    || (prescan.linesWithoutId() > 0
+                            && job.options().source() == null
+                            && !isEmpty(job.link()));
         }
         boolean mayRenumber =
                 validated.mayBeRenumbered(prescan.hasExportedEvents())
@@ -71,17 +74,9 @@ final class StoreComparisonCheck {
     private void compare(Slice slice) throws IOException {
         StreamComparison comparison = new StreamComparison(job, base, guard, job.log()::problem);
         try (ImportFileReader file = job.input().open()) {
-            job.newSelector(_ -> {})
-                    .forEachBatch(
-                            file,
-                            job.log(),
-                            items ->
-                                    comparison.compare(
-                                            items.stream()
-                                                    .filter(item ->
-                                                            slice.contains(
-                                                                    item.event().streamHash()))
-                                                    .toList()));
+            ImportLineSelector lines = job.newSelector(_ -> {});
+            lines.restrictTo(slice);
+            lines.forEachBatch(file, job.log(), comparison::compare);
             for (StreamMatch.Conflict conflict : comparison.conflicts()) {
                 job.log()
                         .problem(

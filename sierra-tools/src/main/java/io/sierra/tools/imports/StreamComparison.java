@@ -51,6 +51,7 @@ final class StreamComparison {
 
     private final ImportJob job;
     private final VersionBase base;
+    private final ContentMatcher contents;
     private final ConcurrentAppendGuard guard;
     private final BiConsumer<ImportFileReader.Location, String> onProblem;
     private final Long2ObjectHashMap<StreamMatch> streams = new Long2ObjectHashMap<>();
@@ -68,6 +69,7 @@ final class StreamComparison {
             BiConsumer<ImportFileReader.Location, String> onProblem) {
         this.job = job;
         this.base = base;
+        this.contents = new ContentMatcher(job, base);
         this.guard = guard;
         this.onProblem = onProblem;
     }
@@ -83,13 +85,21 @@ final class StreamComparison {
             }
             if (matchOf(item).advances(item.event().streamVersion())) {
                 lines.add(new Line(item, matchOf(item)));
-            } else if (item.hasDerivedId()) {
+            } else if (item.hasDerivedId() && job.options().checksVersionOf(item.event())) {
                 repeated.add(item);
             }
         }
         lines.removeAll(findByIds(lines));
-        new ContentMatcher(job, base).place(lines);
-        lines.forEach(this::record);
+        contents.place(lines);
+        List<StreamMatch.Gap> gaps = new ArrayList<>();
+        for (Line line : lines) {
+            StreamMatch.Gap gap = line.match.gapBefore(line.position);
+            if (gap != null) {
+                gaps.add(gap);
+            }
+            record(line);
+        }
+        contents.checkGaps(gaps);
         for (ImportBatch.Item item : repeated) {
             if (matchOf(item).hasStored(item.event().streamVersion())) {
                 job.prescan().markStored(item.location().lineNumber());
@@ -120,7 +130,10 @@ final class StreamComparison {
     private boolean isCompared(ImportBatch.Item item) {
         ImportOptions options = job.options();
         EventLine line = item.event();
-        return isAnonymous(item) || options.checksVersionOf(line) || options.checksTimeOf(line) || (line.isExported() && isTrimmedInSource(line.streamRef()));
+        return (item.hasDerivedId() && options.source() == null)
+                || options.checksVersionOf(line)
+                || options.checksTimeOf(line)
+                || (line.isExported() && isTrimmedInSource(line.streamRef()));
     }
 
     /** Such a stream is compared even with {@code --ignore-versions}, to find what it has lost. */
@@ -172,7 +185,9 @@ final class StreamComparison {
         }
         RespValue.Dictionary stored = reply.asDictionary();
         Long millis = item.event().timestampMillis();
-        if (millis != null && millis != stored.number("timestamp") && !job.options().ignoresVersions()) {
+        if (millis != null
+                && millis != stored.number("timestamp")
+                && !job.options().ignoresVersions()) {
             onProblem.accept(
                     item.location(),
                     "the event is already stored with another timestamp, for example because its"
@@ -204,7 +219,11 @@ final class StreamComparison {
 
     /** After the last line of the file, returns the conflicts in the order of their lines. */
     List<StreamMatch.Conflict> conflicts() throws IOException {
-        new ContentMatcher(job, base).checkContinuations(streams.values());
+        contents.checkGaps(
+                streams.values().stream()
+                        .map(match -> match.gapBefore(match.end()))
+                        .filter(Objects::nonNull)
+                        .toList());
         return streams.values().stream()
                 .map(this::conflictOf)
                 .filter(Objects::nonNull)
@@ -213,8 +232,7 @@ final class StreamComparison {
     }
 
     StreamMatch.@Nullable Conflict conflictOf(StreamMatch match) {
-        boolean isWaived = job.options().ignoresVersions() && isTrimmedInSource(match.stream());
-        return isWaived ? null : match.conflict(base, job.options().appendsOlder());
+        return match.conflict(base, job.options());
     }
 
     /** Returns the match of the stream with this hash, or null if it has had no line. */

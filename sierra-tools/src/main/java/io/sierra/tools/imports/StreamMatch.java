@@ -20,6 +20,9 @@ final class StreamMatch {
     /** A reason why the lines do not fit. */
     record Conflict(long lineNumber, String reason) {}
 
+    /** Stored events that follow a line, and that the file lacks. The range is inclusive. */
+    record Gap(StreamMatch match, long lineNumber, long first, long last) {}
+
     private record NewLine(long number, long version, long millis, boolean isExported) {}
 
     private static final long NONE = -1;
@@ -30,12 +33,12 @@ final class StreamMatch {
                     + " add --ignore-versions";
 
     private static final String AMBIGUOUS_VERSION =
-            "equals a stored event, so it may be stored or new: if the stream's lines are all new,"
-                    + " add --ignore-versions; otherwise remove the stored lines, or begin with the"
-                    + " stream's first version";
+            "equals a stored event, so it may be stored or new: if all lines are new, add"
+                    + " --ignore-versions and --source WORD; otherwise remove the stored lines, or"
+                    + " begin with the stream's first version";
 
     private static final String AMBIGUOUS_LINE =
-            "equals an event of an earlier import, and has no event_id or stream_version that"
+            "equals an event of an earlier import, and has no event_id that"
                     + " tells whether it is the same event: if all lines of the file are new"
                     + " events, name their source with --source WORD; otherwise remove the lines"
                     + " that are stored, or pass the --source of the earlier import (before"
@@ -64,6 +67,11 @@ final class StreamMatch {
 
     private @Nullable NewLine firstNew;
     private @Nullable Conflict conflict;
+
+    /**
+     * A line that may be stored under another id, which {@code --ignore-versions} cannot settle.
+     */
+    private @Nullable Conflict doubt;
 
     /** The conflict that applies unless the source counts from 1. */
     private @Nullable Conflict unlessBaseIsOne;
@@ -111,6 +119,10 @@ final class StreamMatch {
         trend = TimeTrend.next(TimeTrend.next(TimeTrend.NONE, oldestMillis), newestMillis);
     }
 
+    boolean knowsEnds() {
+        return newestMillis != NONE;
+    }
+
     boolean knowsSourceVersion() {
         return sourceVersion != VersionedEventId.NONE;
     }
@@ -134,7 +146,9 @@ final class StreamMatch {
         long number = item.location().lineNumber();
         long version = item.event().streamVersion();
         if (position <= lastStored) {
-            if (version >= 0) {
+            if (isAnonymous) {
+                onAmbiguous(number);
+            } else if (version >= 0) {
                 fail(number, version, "is stored before an earlier version: " + REMEDY);
             }
             return;
@@ -142,7 +156,7 @@ final class StreamMatch {
         boolean haveExpired = position <= oldest && newLines < position - lastStored;
         if (firstNew != null && !haveExpired) {
             if (isAnonymous) {
-                onAmbiguous(item);
+                onAmbiguous(number);
             } else {
                 fail(
                         firstNew.number,
@@ -188,13 +202,16 @@ final class StreamMatch {
         }
     }
 
-    /** Takes a line that may be stored as well as new. */
-    void onAmbiguous(ImportBatch.Item item) {
-        long version = item.event().streamVersion();
-        fail(
-                item.location().lineNumber(),
-                version,
-                version < 0 ? AMBIGUOUS_LINE : AMBIGUOUS_VERSION);
+    /** Takes a line that may be stored as well as new, where no version can tell. */
+    void onAmbiguous(long lineNumber) {
+        if (doubt == null) {
+            doubt = conflictAt(lineNumber, NONE, AMBIGUOUS_LINE);
+        }
+    }
+
+    /** Takes a line that equals an event, but may have another version than that event. */
+    void onAmbiguousVersion(ImportBatch.Item item) {
+        fail(item.location().lineNumber(), item.event().streamVersion(), AMBIGUOUS_VERSION);
     }
 
     /** Takes a line that is the stream's last event if the source counts from 1, or else new. */
@@ -206,14 +223,14 @@ final class StreamMatch {
                         AMBIGUOUS_VERSION);
     }
 
-    /** Returns true if events follow the last stored line, which only its contents identify. */
-    boolean continuesAfterAnonymousLine() {
-        return anonymousLine != NONE && lastStored + 1 < end();
-    }
-
-    /** Notes that the earlier import went on with another line, so it had another file. */
-    void onDifferentContinuation() {
-        fail(anonymousLine, NONE, AMBIGUOUS_LINE);
+    /**
+     * Returns the events between the last stored line and a position, if only its contents identify
+     * that line. Returns null if there are none.
+     */
+    @Nullable Gap gapBefore(long position) {
+        return anonymousLine != NONE && lastStored + 1 < position
+                ? new Gap(this, anonymousLine, lastStored + 1, position - 1)
+                : null;
     }
 
     private void fail(long lineNumber, long version, String reason) {
@@ -229,7 +246,10 @@ final class StreamMatch {
     }
 
     /** Returns why the lines so far do not fit, or null if they do. */
-    @Nullable Conflict conflict(VersionBase base, boolean appendsOlder) {
+    @Nullable Conflict conflict(VersionBase base, ImportOptions options) {
+        if (doubt != null || options.ignoresVersions()) {
+            return doubt;
+        }
         if (conflict != null) {
             return conflict;
         }
@@ -240,12 +260,14 @@ final class StreamMatch {
             return null;
         }
         String reason =
-                firstNew.version < 0 ? timeProblem() : versionProblem(firstNew, base, appendsOlder);
+                firstNew.version < 0
+                        ? timeProblem(firstNew)
+                        : versionProblem(firstNew, base, options.appendsOlder());
         return reason == null ? null : conflictAt(firstNew.number, firstNew.version, reason);
     }
 
-    private @Nullable String timeProblem() {
-        return newestMillis != NONE && TimeTrend.onlyFalls(trend)
+    private @Nullable String timeProblem(NewLine line) {
+        return line.millis != NONE && newestMillis != NONE && TimeTrend.onlyFalls(trend)
                 ? "is older than the stored events, and the stream's times would fall and never"
                         + " rise: "
                         + REMEDY
