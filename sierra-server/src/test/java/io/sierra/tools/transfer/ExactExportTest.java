@@ -132,6 +132,7 @@ class ExactExportTest {
                         "--name=Order*",
                         "--stream=north-?",
                         "--tag=*",
+                        "--contains=%tex%",
                         "--contains=te*")) {
             assertThat(failure(options)).as(options).contains("no wildcards");
         }
@@ -189,8 +190,19 @@ class ExactExportTest {
         assertThat(streams("--readable-only"))
                 .containsExactlyInAnyOrder("north-1", "$pending-north-1", "cart-{t1}");
 
-        restrict("~[^s]*");
-        assertThat(failure("--events-only")).contains("may not read all selected streams");
+        Map<String, String> selections =
+                Map.of(
+                        "~[^s]*", "--events-only",
+                        "~*-*", "--events-only",
+                        "~north-*-*", "--prefix=north-",
+                        "~north-*[^~]", "--prefix=north-",
+                        "~*-*{t1}*", "--tag=t1");
+        for (Map.Entry<String, String> selection : selections.entrySet()) {
+            restrict(selection.getKey());
+            assertThat(failure(selection.getValue()))
+                    .as(selection.getKey())
+                    .contains("may not read all selected streams");
+        }
     }
 
     @Test

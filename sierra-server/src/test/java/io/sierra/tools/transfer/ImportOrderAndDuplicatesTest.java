@@ -173,6 +173,16 @@ final class ImportOrderAndDuplicatesTest {
         assertThat(stored()).isEqualTo("a\\nb");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {"stream,name|0", "connection failed, try again|1"})
+    void singleLine_isAcceptedOnlyAsAHeader(String line, int exitCode) throws IOException {
+        Path file = Files.writeString(directory.resolve("single.csv"), line + "\n");
+
+        assertThat(server.importFrom(file).exitCode()).isEqualTo(exitCode);
+    }
+
     private String stream() {
         return "account-" + streams;
     }

@@ -107,6 +107,14 @@ class PolicyAndGroupTransferTest {
         assertThat(target.call("XINFO", "GROUPS", "empty").elements()).hasSize(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"CORP\\tom", "jobs ", "1.5E+10"})
+    void groupsOfAStreamWithAnOddId_areNamed(String stream) throws IOException {
+        source.call("XGROUP", "CREATE", stream, "workers", "$", "MKSTREAM");
+
+        assertThat(commandsIn(copy("--without-groups"))).hasSize(1);
+    }
+
     @Test
     void groupThatIsCreatedBeforeTheImport_losesNoEntry() throws IOException {
         addJobs(0, 3);

@@ -22,6 +22,9 @@ final class EmptyExportCheck {
     /** The wildcards of permissions, retention policies and SQL. */
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[%]");
 
+    /** Brackets, question marks and percentages are common in payloads. */
+    private static final Pattern SEARCH_WILDCARD = Pattern.compile("\\*|^%|\\D%$");
+
     private EmptyExportCheck() {}
 
     static void requirePlausible(ExportFilter filter, ReconnectingClient link) throws IOException {
@@ -48,7 +51,7 @@ final class EmptyExportCheck {
         String name = Objects.requireNonNullElse(filter.name(), "");
         String search = Objects.requireNonNullElse(filter.text(), "");
         Optional<String> suspect =
-                search.contains("*")
+                SEARCH_WILDCARD.matcher(search).find()
                         ? Optional.of(search)
                         : Stream.concat(filter.scope().texts(), Stream.of(name))
                                 .filter(WILDCARD.asPredicate())

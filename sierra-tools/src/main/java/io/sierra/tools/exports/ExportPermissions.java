@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Rejects an export that the user's permissions would make incomplete. Scans omit unreadable
@@ -103,11 +104,19 @@ final class ExportPermissions {
             return mayBackUp;
         }
         ExportScope.Tag tag = filter.scope().tag();
-        String rest = tag == null ? UNLIKELY_TEXT : UNLIKELY_TEXT + tag.text() + UNLIKELY_TEXT;
-        // A pattern such as [^b]* excludes streams by their next character.
-        List<List<Object>> probes =
+        String tagText = tag == null ? "" : tag.text();
+        // A pattern such as [^b]* excludes streams by their next character, and *-* excludes those
+        // without a separator.
+        Stream<String> endings =
                 IntStream.rangeClosed('!', '~')
-                        .mapToObj(next -> prefix + (char) next + rest)
+                        .mapToObj(Character::toString)
+                        .flatMap(next ->
+                                Stream.of(
+                                        next + UNLIKELY_TEXT + tagText + UNLIKELY_TEXT,
+                                        tagText + next));
+        List<List<Object>> probes =
+                Stream.concat(endings, Stream.of(tagText))
+                        .map(prefix::concat)
                         .map(id -> StreamId.problemWith(id.getBytes(UTF_8)) == null ? id : prefix)
                         .filter(id -> StreamId.problemWith(id.getBytes(UTF_8)) == null)
                         .map(id -> probeOf(StreamId.of(id)))

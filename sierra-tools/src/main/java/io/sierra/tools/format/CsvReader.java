@@ -175,7 +175,7 @@ public final class CsvReader implements RecordReader {
     public @Nullable ChunkedBuffer next() throws IOException, BadLineException {
         List<String> row = readRow();
         if (row == null) {
-            if (!hasRows && !header.stream().allMatch(column -> column.matches("[\\w ]*"))) {
+            if (!hasRows && !header.isEmpty() && !headerHint.isEmpty()) {
                 hasRows = true;
                 throw new BadLineException(
                         "the file is neither JSON nor CSV with a header and rows");

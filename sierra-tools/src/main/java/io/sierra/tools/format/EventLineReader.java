@@ -215,7 +215,7 @@ public final class EventLineReader {
         if (problem != null) {
             throw new BadLineException(problem);
         }
-        if (!isExported() && !syntax.isLiteral()) {
+        if (!isExported() && !syntax.isLiteral() && !ExportedStreamGroups.hasNames(stream, name)) {
             ForeignValues.rejectPadding(ImportField.STREAM, stream);
             ForeignValues.rejectPadding(ImportField.NAME, name);
             ForeignValues.rejectFormattedId(stream, syntax.isCsv());

@@ -40,9 +40,11 @@ public record ExportedStreamGroups(@JsonProperty(required = true) List<Group> gr
     }
 
     public static boolean isIn(EventLine line) {
-        return line.stream().startsWith(RedisGroupStateStreams.PREFIX)
-                && line.name().equals(EVENT_NAME)
-                && line.streamVersion() < 0;
+        return hasNames(line.stream(), line.name()) && line.streamVersion() < 0;
+    }
+
+    static boolean hasNames(String stream, String eventName) {
+        return stream.startsWith(RedisGroupStateStreams.PREFIX) && eventName.equals(EVENT_NAME);
     }
 
     /** Returns the id of the stream whose groups a line lists. */

@@ -3,6 +3,7 @@ package io.sierra.tools.imports;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.format.EventLineReader;
+import io.sierra.tools.format.ExportedStreamGroups;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,10 @@ final class DoubledBackslashCheck {
 
     /** Takes the line that was just read. */
     void add(EventLine event, ChunkedBuffer text, ImportFileReader file) {
-        if (!isCleared && !event.isExported() && !file.isCsv()) {
+        if (!isCleared
+                && !event.isExported()
+                && !file.isCsv()
+                && !ExportedStreamGroups.isIn(event)) {
             int pairs = text.doubledBackslashes();
             isCleared = pairs < 0;
             if (pairs > 0 && first == null) {
