@@ -78,6 +78,29 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void repeatedImport_undoesAForgottenCancellationOnlyOnRequest(@TempDir Path home)
+            throws Exception {
+        String address = "--address=127.0.0.1:" + server.address().getPort();
+        String file = home.resolve("events.jsonl").toString();
+        place("order");
+        assertThat(CommandLineResult.of(home, "export", address, "-o", file).exitCode()).isZero();
+        calls.ok("ELATER never order");
+        clean(2);
+        clock.shift(Duration.ofHours(2));
+        await("the files are compacted", this::areRecordsCompacted);
+
+        assertThat(CommandLineResult.of(home, "import", address, file).err())
+                .contains("canceled in this store", "nothing was imported");
+        assertThat(CommandLineResult.of(home, "import", address, file, "--skip-bad").exitCode())
+                .isZero();
+        assertThat(pending()).isZero();
+
+        assertThat(CommandLineResult.of(home, "import", address, file, "--append-older").exitCode())
+                .isZero();
+        assertThat(pending()).isOne();
+    }
+
+    @Test
     void erasure_removesThePayloadFromTheFiles_evenAfterAllEventsHaveExpired(@TempDir Path home)
             throws Exception {
         for (String stream : List.of("kept", "expired", "deleted")) {

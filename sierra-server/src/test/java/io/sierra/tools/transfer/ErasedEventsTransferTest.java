@@ -8,6 +8,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.FormatFeatures;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -50,13 +52,17 @@ final class ErasedEventsTransferTest {
     }
 
     private CommandLineResult run(String command, Path file, String... options) {
+        CommandLineResult run = attempt(command, file, options);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run;
+    }
+
+    private CommandLineResult attempt(String command, Path file, String... options) {
         List<String> arguments = new ArrayList<>(List.of(command));
         arguments.add("--address=127.0.0.1:" + server.address().getPort());
         arguments.addAll(List.of(options));
         arguments.add(command.equals("export") ? "--output=" + file : file.toString());
-        CommandLineResult run = CommandLineResult.of(directory, arguments.toArray(new String[0]));
-        assertThat(run.exitCode()).as(run.err()).isZero();
-        return run;
+        return CommandLineResult.of(directory, arguments.toArray(new String[0]));
     }
 
     private String ask(String... command) throws IOException {
@@ -104,15 +110,14 @@ final class ErasedEventsTransferTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 2, 5})
-    void importedTombstone_namesTheStreamIfLostEventsStayReadable(int surviving)
+    void importedTombstone_isRejectedIfLostEventsWouldStayReadable(int surviving)
             throws IOException {
         store();
         Path old = directory.resolve("old.jsonl");
         run("export", old);
         resetServer();
-        for (int i = 0; i < surviving; i++) {
-            ask("EAPPEND", STREAM, "Named");
-        }
+        List<String> survivors = Files.readAllLines(old).subList(0, surviving);
+        run("import", Files.write(directory.resolve("survivors.jsonl"), survivors));
         ask("EERASE", STREAM, "-", "+");
         Path tombstones = directory.resolve("erased.jsonl");
         run("export", tombstones, "--name", "StreamErased");
@@ -120,11 +125,18 @@ final class ErasedEventsTransferTest {
         run("import", old);
         ask("EAPPEND", STREAM, "Returned");
 
-        String warnings = run("import", tombstones, "--erase").err();
+        CommandLineResult run = attempt("import", tombstones, "--erase");
 
-        assertThat(warnings.contains(STREAM + " was erased up to +"))
-                .as(warnings)
-                .isEqualTo(surviving < 5);
+        if (surviving < 5) {
+            assertThat(run.exitCode()).isOne();
+            assertThat(run.err()).contains("EERASE", " %d 4 PARTITION_KEY".formatted(surviving));
+            assertThat(ask("ESCAN", STREAM, "-", "+")).contains("Ann0", "Ann4");
+            ask("EERASE", STREAM, "" + surviving, "4");
+            run = attempt("import", tombstones, "--erase");
+        }
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(ask("ESCAN", STREAM, "-", "+")).doesNotContain("Ann");
+        assertThat(ask("ESCAN", STREAM, "5", "5")).doesNotContain("$erased");
     }
 
     @Test
@@ -141,9 +153,10 @@ final class ErasedEventsTransferTest {
         resetServer();
         Files.write(old, Files.readAllLines(old).subList(0, 4));
         run("import", old);
-        CommandLineResult leftOut = run("import", tombstones);
-        assertThat(leftOut.out()).startsWith("0 events in ");
-        assertThat(leftOut.err()).contains("skipped 2 StreamErased lines", "--erase");
+        CommandLineResult rejected = attempt("import", tombstones);
+        assertThat(rejected.exitCode()).isOne();
+        assertThat(rejected.err()).contains("--erase", "--keep-deleted");
+        assertThat(run("import", tombstones, "--keep-deleted").out()).startsWith("0 events in ");
         assertThat(ask("ESCAN", STREAM, "-", "+")).contains("Ann0", "Ann1", "Ann2", "Ann3");
 
         for (int i = 0; i < 2; i++) {
@@ -162,16 +175,23 @@ final class ErasedEventsTransferTest {
     void importedTombstone_alsoErasesTheRequestedEventsThatWereTrimmed(String kept)
             throws IOException {
         store();
-        Path old = directory.resolve("old.jsonl");
-        run("export", old);
+        run("backup", directory.resolve("target"));
         ask("ETRIM", STREAM, "KEEP", kept);
         ask("EERASE", STREAM, "1", "3");
         Path tombstones = directory.resolve("erased.jsonl");
         run("export", tombstones, "--name", "StreamErased");
         run("import", tombstones, "--erase");
 
-        resetServer();
-        run("import", old);
+        server.close();
+        CommandLineResult.of(directory, "restore", "target", "--dir", "new");
+        Path restored = directory.resolve("new");
+        StoreMetadata meta = StoreMetadata.readIfPresent(restored).orElseThrow();
+        server =
+                RealServer.with(
+                        StoreOptions.defaults()
+                                .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                                .withSegmentSizeBytes(meta.segmentSizeBytes()),
+                        restored);
         for (int i = 0; i < 2; i++) {
             assertThat(run("import", tombstones, "--erase").out()).contains("0 failed, 3 erased");
             assertThat(ask("ESCAN", STREAM, "-", "+"))
@@ -194,18 +214,30 @@ final class ErasedEventsTransferTest {
         assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann4");
     }
 
-    /** Imports tombstones of the given streams, without event ids. */
+    /** Imports tombstones with the ids of the given streams' current events. */
     private void importErasures(String key, String versions, String... streams) throws IOException {
         Path file = directory.resolve("erased.jsonl");
         List<String> lines = new ArrayList<>();
         for (String stream : streams) {
             String line =
-                    "{'stream':'$erased','name':'StreamErased','payload':{'stream':'%s','partition_key':'%s',%s,'first_sequence':0,'last_sequence':9}}"
-                            .formatted(stream, key, versions);
+                    "{'stream':'$erased','name':'StreamErased','payload':{'stream':'%s','partition_key':'%s',%s,'first_sequence':0,'last_sequence':9},'metadata':{'event_ids':{%s}}}"
+                            .formatted(stream, key, versions, idsOf(stream, key));
             lines.add(line.replace('\'', '"'));
         }
         Files.write(file, lines);
         run("import", file, "--erase");
+    }
+
+    private String idsOf(String stream, String key) throws IOException {
+        return RespReply.parse(ask("ESCAN", stream, "-", "+", "PARTITION_KEY", key))
+                .events()
+                .stream()
+                .map(event ->
+                        "'%d':'%s'"
+                                .formatted(
+                                        event.get("stream_version").number(),
+                                        event.get("event_id").text()))
+                .collect(Collectors.joining(","));
     }
 
     private static String keyOf(String stream) {
@@ -299,7 +331,7 @@ final class ErasedEventsTransferTest {
 
         CommandLineResult run = run("import", file, "--erase", "--renumber");
 
-        assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
+        assertThat(run.out()).contains("4 new, 0 already there, 0 failed");
         assertThat(run.err())
                 .contains("skipped 2 StreamTrimmed and PrefixExpired lines")
                 .doesNotContain("clients had appended");

@@ -400,16 +400,20 @@ final class ImportAfterTrimTest {
 
     @Test
     void erasureOfDeletedEvents_sparesNewerEventsWithSameVersions() throws IOException {
-        appendToSource("a", "b");
+        appendToSource("a");
+        succeeds(target.importFrom(export()));
+        appendToSource("b");
         source.erase("s", 0);
         source.erase("s", 1);
         source.call("ETRIM", "s", "ALL");
-        target.append("s", "a", START_MILLIS);
+        source.awaitNextMillisecond();
         target.append("s", "newer", START_MILLIS + TransferServerFixture.CENTURY_MILLIS);
 
-        succeeds(target.importFrom(export(), "--erase", "--keep-deleted"));
+        CommandLineResult run = target.importFrom(export("--name=StreamErased"), "--erase");
 
-        assertThat(target.payloads("s")).containsExactly("", "newer");
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("EERASE s 0 0").doesNotContain("EERASE s 1", "EERASE s 0 1");
+        assertThat(target.payloads("s")).containsExactly("a", "newer");
     }
 
     /** Returns three events, a trim of the first, and an erasure of the second. */

@@ -122,46 +122,40 @@ final class PartialImportTest {
     }
 
     @Test
-    void snapshotWithoutEventsInTheFile_isReportedAsNotRenumbered() throws IOException {
+    void snapshotWithoutEventsInTheFile_cannotBeRenumbered() throws IOException {
         assertThat(load(events("0a 1b") + snapshot(0, "a"), "--renumber")).isEmpty();
 
-        assertThat(load(snapshot(1, "ab"), "--renumber")).contains("keep their versions");
+        assertThat(reject(snapshot(1, "ab"), "--renumber")).contains("none of their events");
+        assertThat(server.snapshots(STREAM)).containsExactly("a");
+
+        load(events("0a 1b") + snapshot(1, "ab"), "--renumber");
         assertThat(server.snapshots(STREAM)).containsExactly("a", "ab");
     }
 
     @Test
-    void erasureOfARenumberedEventFromAnEarlierFile_isReported() throws IOException {
-        assertThat(load(events("2c 3d") + erasure(1), "--erase", "--renumber"))
-                .doesNotContain("EERASE");
+    void erasureOfARenumberedEventFromAnEarlierFile_isRejected() throws IOException {
+        load(events("2c 3d") + erasure(1), "--erase", "--renumber");
 
-        assertThat(load(events("4e") + erasure(2), "--erase", "--renumber"))
+        assertThat(reject(events("4e") + erasure(2), "--erase", "--renumber"))
                 .contains("line 2", "EERASE");
-        assertThat(server.payloads(STREAM)).containsExactly("c", "d", "e");
+        assertThat(server.payloads(STREAM)).containsExactly("c", "d");
     }
 
     @Test
-    void erasure_isReportedIfNoLineConfirmsTheVersions() throws IOException {
-        load(events("0a 1b"));
+    void erasure_isRejectedUnlessAStoredLineConfirmsTheVersions() throws IOException {
+        load(events("0a 1b 2c"));
 
+        assertThat(reject(erasure(1), "--erase")).contains("EERASE s 1 1");
         assertThat(load(events("2c") + erasure(0), "--erase")).isEmpty();
-        assertThat(load(erasure(1), "--erase")).contains("1 events were erased by version alone");
-        assertThat(server.payloads(STREAM)).containsExactly("", "", "c");
+        assertThat(server.payloads(STREAM)).containsExactly("", "b", "c");
     }
 
     @Test
     void erasureOfAVersionThatTwoEventsHave_isRejected() throws IOException {
-        Path file = write(events("0a 0x 1y") + erasure(1) + erasure(0));
+        assertThat(reject(events("0a 0x 1y") + erasure(0), "--erase", "--ignore-versions"))
+                .contains("line 4", "only by version");
 
-        CommandLineResult run = server.importFrom(file, "--erase", "--ignore-versions");
-
-        assertThat(server.payloads(STREAM)).containsExactly("a", "x", "");
-        assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("line 5", "different events");
-
-        server.call("EERASE", STREAM, 1, 1);
-        assertThat(server.importFrom(file, "--erase", "--ignore-versions", "--skip-bad").exitCode())
-                .isZero();
-        assertThat(server.payloads(STREAM)).containsExactly("a", "", "");
+        assertThat(server.payloads(STREAM)).isEmpty();
     }
 
     @Test
@@ -176,6 +170,12 @@ final class PartialImportTest {
     private String load(String lines, String... options) throws IOException {
         CommandLineResult run = server.importFrom(write(lines), options);
         assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.err();
+    }
+
+    private String reject(String lines, String... options) throws IOException {
+        CommandLineResult run = server.importFrom(write(lines), options);
+        assertThat(run.exitCode()).as(run.err()).isOne();
         return run.err();
     }
 

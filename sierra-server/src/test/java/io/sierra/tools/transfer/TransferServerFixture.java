@@ -130,6 +130,13 @@ final class TransferServerFixture implements AutoCloseable {
         }
     }
 
+    /** Waits until new event ids have a later time than everything that is stored. */
+    void awaitNextMillisecond() {
+        for (long now = System.currentTimeMillis(); System.currentTimeMillis() == now; ) {
+            LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+        }
+    }
+
     long lastVersion(String stream) throws IOException {
         RespReply last = call("ESLIFE", stream).get("last_version");
         return last.isNull() ? -1 : last.number();

@@ -9,6 +9,7 @@ import io.sierra.tools.remote.ScanCursor;
 import io.sierra.tools.remote.ScanMerger;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +101,12 @@ final class Exporter implements ScanMerger.Receiver {
     @Override
     public ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
         written++;
-        ScanCursor.Delivery delivery = writer.prepare(reply);
+        ErasureLineWriter erasure =
+                Arrays.equals(reply.bytes("stream_id"), Tombstone.STREAM.utf8())
+                        ? ErasureLineWriter.of(EventLineWriter.Event.of(reply), writer)
+                        : null;
+        ScanCursor.Delivery delivery =
+                erasure == null ? writer.prepare(reply) : () -> erasure.writeFrom(link);
         return order == null ? delivery : order.guard(reply, delivery);
     }
 

@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +95,7 @@ final class CheckpointImporter {
         return false;
     }
 
-    private static boolean isSystemRecord(EventLine event) {
+    static boolean isSystemRecord(EventLine event) {
         return SystemStreamKind.ofEvent(
                         event.stream(), event.name(), event.metadata(), event.isErased())
                 != null;
@@ -128,6 +129,14 @@ final class CheckpointImporter {
 
     /** Throws if a consumer had unprocessed events and has no own checkpoint in the target. */
     void requireCaughtUp(ReconnectingClient link) throws IOException {
+        List<String> refusals = unfinishedConsumers(link);
+        if (!refusals.isEmpty()) {
+            throw new CommandFailedException(refusals.getFirst());
+        }
+    }
+
+    /** Returns the message of {@link #requireCaughtUp}, if there is one. */
+    List<String> unfinishedConsumers(ReconnectingClient link) throws IOException {
         List<String> unfinished = new ArrayList<>();
         for (ImportBatch.Item item : newest.values()) {
             ExportedCheckpoint state = ExportedCheckpoint.of(item.event());
@@ -140,14 +149,19 @@ final class CheckpointImporter {
                                         unprocessed));
             }
         }
-        if (!unfinished.isEmpty()) {
-            throw new CommandFailedException(
-                    "these consumers had unprocessed events, and their checkpoints are not valid in"
-                            + " another store:"
-                            + String.join("", unfinished)
-                            + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
-                                    .formatted());
-        }
+        return unfinished.isEmpty()
+                ? List.of()
+                : List.of(
+                        "these consumers had unprocessed events, and their checkpoints are not"
+                                + " valid in another store:"
+                                + String.join("", unfinished)
+                                + "%nLet the consumers catch up and export again, or choose where they resume: --unfinished=START redelivers all events, and --unfinished=END skips the unprocessed events"
+                                        .formatted());
+    }
+
+    /** Returns the newest checkpoint line of each consumer. */
+    List<EventLine> newestLines() {
+        return newest.values().stream().map(ImportBatch.Item::event).toList();
     }
 
     /**
@@ -181,17 +195,15 @@ final class CheckpointImporter {
                                 + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == ResumePosition.END;
-
+                ExportedCheckpoint earlier = importedCheckpoint(line, link);
                 if (state instanceof ProcessorCheckpoint processor
                         && processor.start().length > 0) {
                     Map<Integer, Long> firstEvents = positions.firstFrom(processor.start());
-                    state =
-                            processor.withStart(
-                                    startInTarget(firstEvents, importedStart(line, link), end));
+                    state = processor.withStart(startInTarget(firstEvents, earlier, end));
                 }
                 byte[] payload =
                         state.at(
-                                isAtEnd ? end : start,
+                                isAtEnd ? after(earlier, end) : start,
                                 id -> isAtEnd ? findPosition(id, link) : null);
                 translated.add(
                         new ImportBatch.Item(
@@ -205,35 +217,45 @@ final class CheckpointImporter {
      * Places a processor's start before every imported event that followed the start in the source.
      *
      * @param firstEvents the first such event of this import, by partition
-     * @param earlierStart covers the events of earlier imports; may be empty
+     * @param earlier the checkpoint of an earlier import, whose start covers that import's events
      */
     private static long[] startInTarget(
-            Map<Integer, Long> firstEvents, long[] earlierStart, long[] end) {
+            Map<Integer, Long> firstEvents, @Nullable ExportedCheckpoint earlier, long[] end) {
+        long[] earlierStart =
+                earlier instanceof ProcessorCheckpoint processor ? processor.start() : new long[0];
         long[] start = earlierStart.length == end.length ? earlierStart.clone() : end.clone();
         firstEvents.forEach(
                 (partition, first) -> start[partition] = Math.min(start[partition], first));
         return start;
     }
 
-    /** Returns the start that an earlier import has given a processor; empty if there is none. */
-    private static long[] importedStart(EventLine line, ReconnectingClient link)
+    /** Keeps the positions of an earlier import in the partitions that this file does not reach. */
+    private static long[] after(@Nullable ExportedCheckpoint earlier, long[] end) {
+        return earlier == null
+                ? end
+                : IntStream.range(0, end.length)
+                        .mapToLong(partition -> Math.max(end[partition], earlier.next(partition)))
+                        .toArray();
+    }
+
+    /** Returns the consumer's current checkpoint if an earlier import has written it. */
+    static @Nullable ExportedCheckpoint importedCheckpoint(EventLine line, ReconnectingClient link)
             throws IOException {
         RespValue last = link.call(line.streamRef().command("ESVER"));
         if (last instanceof RespValue.Null) {
-            return new long[0];
+            return null;
         }
         for (RespValue.Dictionary event :
                 line.streamRef().firstPage(last.asNumber(), last.asNumber(), link)) {
             if (Arrays.equals(event.bytes("metadata"), BY_IMPORT)) {
-                return ProcessorCheckpoint.parse(event.bytes("payload")).start();
+                return ExportedCheckpoint.of(line.withContents(event.bytes("payload"), BY_IMPORT));
             }
         }
-        return new long[0];
+        return null;
     }
 
     /** Returns true if the target has a checkpoint written by the consumer, not by an import. */
-    private static boolean hasOwnCheckpoint(EventLine line, ReconnectingClient link)
-            throws IOException {
+    static boolean hasOwnCheckpoint(EventLine line, ReconnectingClient link) throws IOException {
         StreamRef stream = line.streamRef();
         RespValue last = link.call(stream.command("ESVER"));
         if (last instanceof RespValue.Null) {

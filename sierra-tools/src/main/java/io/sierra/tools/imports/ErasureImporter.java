@@ -3,395 +3,221 @@ package io.sierra.tools.imports;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.RejectionReasonRecord;
-import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.PartitionKeyRule;
-import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.version.ErasureErrors;
-import io.sierra.server.text.ControlCharacters;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
-import io.sierra.storage.erase.TombstonePayload;
-import io.sierra.storage.read.StreamTrimOperation;
+import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.EventLine;
+import io.sierra.tools.format.TombstoneEventIds;
 import io.sierra.tools.remote.ReconnectingClient;
+import io.sierra.tools.remote.StreamBounds;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the erasure tombstones of an import file. Only the server may write tombstones, so each
- * becomes an {@code EERASE}, which runs after all events are stored with their new versions.
- *
- * <p>Expiry tombstones are never applied: an export contains only the surviving events, which may
- * now have the versions that such a tombstone names.
+ * Repeats the erasures of an import file in the target store. It first compares the whole file with
+ * the store, and then erases before any line is appended, because an erasure also erases the
+ * stream's snapshots, and the file may have newer ones.
  */
 final class ErasureImporter {
     private static final Set<String> EXPIRY_EVENT_NAMES =
             Set.of(Expiry.Trim.EVENT_NAME, Expiry.Prefix.EVENT_NAME);
 
-    private record PendingErasure(
-            ImportBatch.Item item,
-            String stream,
-            @Nullable UUID key,
-            StreamVersionMapping.Range versions,
-            long fromVersion,
-            Tombstone covered) {}
+    /** Few enough that their contents, which {@code EGET} returns, fit into the heap. */
+    private static final int LOOKUPS_PER_REQUEST = 32;
 
-    private final ImportTombstoneIndex tombstones;
-    private final PartitionKeyRule keyRule;
-    private final List<PendingErasure> erasures = new ArrayList<>();
-    private final StreamVersionMapping versionMapping = new StreamVersionMapping();
+    /** An event of the source store whose id the file has. */
+    private record SourceEvent(StreamRef stream, long version, UUID id, boolean isErased) {}
 
-    /** By source partition, which distinguishes the streams that the target store merges. */
-    private final Map<Integer, StreamVersionMapping> byPartition = new HashMap<>();
+    private final ImportJob job;
+    private final ReconnectingClient link;
+    private final PartitionKeyMapper keys;
+    private final RestoreProbe restore;
 
-    ErasureImporter(ImportTombstoneIndex tombstones, PartitionKeyRule keyRule) {
-        this.keyRule = keyRule;
-        this.tombstones = tombstones;
+    /** Only for the streams that exist in the target store. */
+    private final Map<StreamRef, StreamErasurePlan> plans = new HashMap<>();
+
+    private final List<String> badLines = new ArrayList<>();
+    private final ErasureCommands commands;
+    private long erasedEvents;
+
+    ErasureImporter(ImportJob job) {
+        this.job = job;
+        this.link = job.link();
+        this.keys = new PartitionKeyMapper(job.keyRule());
+        this.restore = new RestoreProbe(link);
+        this.commands = new ErasureCommands(link, job.keyRule());
     }
 
     static boolean isErasureTombstone(EventLine event) {
-        return event.name().equals(Tombstone.EVENT_NAME) && isInTombstoneStream(event);
+        return event.name().equals(Tombstone.EVENT_NAME)
+                && event.streamId().equals(Tombstone.STREAM);
     }
 
     /** Returns true if the line is an expiry tombstone, written by a trim or a retention policy. */
     static boolean isExpiryTombstone(EventLine event) {
-        return EXPIRY_EVENT_NAMES.contains(event.name()) && isInTombstoneStream(event);
+        return EXPIRY_EVENT_NAMES.contains(event.name())
+                && event.streamId().equals(Tombstone.STREAM);
     }
 
-    private static boolean isInTombstoneStream(EventLine event) {
-        return Arrays.equals(
-                event.stream().getBytes(StandardCharsets.UTF_8), Tombstone.STREAM.utf8());
-    }
-
-    /** Queues an erasure tombstone, with its partition key mapped to the target store. */
-    void add(ImportFileReader.Location location, EventLine event, PartitionKeyMapper streams)
-            throws BadLineException {
-        Tombstone erasure = Tombstone.parse(0, 0, 0, 0, event.payload());
-        if (erasure == null || erasure.expiry() != null) {
-            throw new BadLineException(
-                    "the payload does not specify which events to erase, as a StreamErased line"
-                            + " must");
-        }
-        if (RejectionReasonRecord.isStream(erasure.streamId())) {
-            return; // the server erases reasons with their stream, whose tombstone follows
-        }
-        String stream = erasure.streamId().toString();
-        UUID key = streams.remap(stream, keyIn(event.payload()));
-        StreamVersionMapping.Range versions =
-                new StreamVersionMapping.Range(erasure.firstVersion(), erasure.lastVersion());
-        erasures.add(
-                new PendingErasure(
-                        new ImportBatch.Item(location, event),
-                        stream,
-                        key,
-                        versions,
-                        fromVersionOf(erasure, event.payload()),
-                        coveredBy(erasure, event.payload())));
-    }
-
-    /** Registers a line before it is stored or skipped. */
-    void onRead(EventLine line) {
-        versionMapping.expect(line);
-        partitionOf(line).expect(line);
-    }
-
-    /** Records the version that a line's event has in the target store. */
-    void onStored(EventLine line, long version) {
-        versionMapping.record(line, version);
-        partitionOf(line).record(line, version);
-    }
-
-    private StreamVersionMapping partitionOf(EventLine line) {
-        return line.partitionId() < 0
-                ? versionMapping
-                : byPartition.computeIfAbsent(line.partitionId(), _ -> new StreamVersionMapping());
-    }
-
-    private StreamVersionMapping mappingOf(PendingErasure pending) {
-        StreamVersionMapping own = partitionOf(pending.item().event());
-        return own.hasLinesOf(new StreamRef(pending.stream(), pending.key()))
-                ? own
-                : versionMapping;
-    }
-
-    private static long fromVersionOf(Tombstone erasure, byte[] payload) throws BadLineException {
-        try {
-            return TombstonePayload.asRequested(erasure, payload).firstVersion();
-        } catch (IOException | NumberFormatException e) {
-            throw new BadLineException("from_version in the payload must be an integer", e);
-        }
-    }
-
-    private static Tombstone coveredBy(Tombstone erasure, byte[] payload) throws BadLineException {
-        try {
-            return TombstonePayload.includingLost(erasure, payload);
-        } catch (IOException | NumberFormatException e) {
-            throw new BadLineException("end_sequence in the payload must be an integer", e);
-        }
-    }
-
-    private static UUID keyIn(byte[] payload) throws BadLineException {
-        try {
-            PartitionKey key = Tombstone.keyIn(payload);
-            return key.toUuid();
-        } catch (IOException | IllegalArgumentException e) {
-            throw new BadLineException(
-                    "the payload has no partition_key, which a StreamErased line requires", e);
-        }
-    }
-
-    /** Runs the queued erasures, reporting rejected ones; returns the number of events erased. */
-    long applyAll(
-            ReconnectingClient link,
-            ImportProgressReporter log,
-            BiConsumer<ImportBatch.Item, String> onRejected)
-            throws IOException {
-        long events = 0;
-        long unchecked = 0;
-        // Snapshots come first, because they prevent the erasure of a part of a trimmed stream.
-        erasures.sort(
-                Comparator.comparing(pending -> !StreamRef.isSnapshotStream(pending.stream())));
-        for (PendingErasure pending : erasures) {
-            StreamRef stream = new StreamRef(pending.stream(), pending.key());
-            StreamVersionMapping mapping = mappingOf(pending);
-            var requested =
-                    new StreamVersionMapping.Range(
-                            pending.fromVersion(), pending.versions().last());
-            if (mapping.isAmbiguous(stream, requested)) {
-                onRejected.accept(
-                        pending.item(),
-                        "the file has different events with the versions to erase; erase the"
-                                + " intended events with EERASE, and add --skip-bad to complete the"
-                                + " import");
-                continue;
+    /** Looks up the events of a batch, and those of its tombstones, in the target store. */
+    void compare(List<ImportBatch.Item> batch) throws IOException {
+        List<ErasureLine> erasures = new ArrayList<>();
+        List<SourceEvent> events = new ArrayList<>();
+        for (ImportBatch.Item item : batch) {
+            EventLine line = item.event();
+            if (isErasureTombstone(line)) {
+                addTombstone(item, erasures, events);
+            } else if (!line.isDeadline()
+                    && (line.isErased()
+                            || job.prescan().tombstones().erasesFrom(line.streamRef()))) {
+                events.add(
+                        new SourceEvent(
+                                line.streamRef(),
+                                line.streamVersion(),
+                                Objects.requireNonNull(line.eventId()),
+                                line.isErased()));
             }
-            if (mapping.mayBeFromEarlierFile(stream, pending.fromVersion())) {
-                log.warn(
-                        pending.item().location()
-                                + ": events of earlier imports were not erased, because their"
-                                + " stream has other versions in this store; erase them with"
-                                + " EERASE");
+        }
+        List<StreamRef> streams = new ArrayList<>();
+        erasures.forEach(erasure -> streams.add(erasure.stream()));
+        events.forEach(event -> streams.add(event.stream()));
+        addPlans(streams);
+        erasures.removeIf(erasure -> !plans.containsKey(erasure.stream()));
+        erasures.forEach(erasure -> planOf(erasure.stream()).add(erasure));
+        events.removeIf(event -> !plans.containsKey(event.stream()));
+        for (int start = 0; start < events.size(); start += LOOKUPS_PER_REQUEST) {
+            lookUp(events.subList(start, Math.min(events.size(), start + LOOKUPS_PER_REQUEST)));
+        }
+    }
+
+    private void addTombstone(
+            ImportBatch.Item item, List<ErasureLine> erasures, List<SourceEvent> events) {
+        try {
+            ErasureLine erasure = ErasureLine.of(item.location(), item.event(), keys);
+            if (RejectionReasonRecord.isStream(erasure.stored().streamId())) {
+                return; // the server erases reasons with their stream
             }
-            for (List<Object> command : commandsOf(pending, link)) {
-                RespValue reply = link.call(command, ImportBatch.rejections());
-                if (!(reply instanceof RespValue.Failed error)) {
-                    long count = reply.asDictionary().number("events");
-                    events += count;
-                    unchecked += mapping.hasLinesOf(stream) ? 0 : count;
-                } else if (!isExpected(error, pending)) {
-                    onRejected.accept(pending.item(), error.message());
+            if (item.event().partitionId() < 0 && job.options().ignoresVersions()) {
+                throw new CommandFailedException(
+                        item.location()
+                                + ": nothing was imported, because this tombstone names its events"
+                                + " only by version, which --ignore-versions ignores. Remove the"
+                                + " line, and erase the events with EERASE after the import");
+            }
+            TombstoneEventIds.read(item.event().metadata())
+                    .forEach((version, id) ->
+                            events.add(
+                                    new SourceEvent(
+                                            erasure.stream(),
+                                            version,
+                                            id,
+                                            erasure.versions().contains(version))));
+            erasures.add(erasure);
+        } catch (BadLineException e) {
+            badLines.add(item.location() + ": " + e.getMessage());
+        }
+    }
+
+    private void addPlans(List<StreamRef> streams) throws IOException {
+        List<StreamRef> unknown =
+                streams.stream().distinct().filter(stream -> !plans.containsKey(stream)).toList();
+        // A user who may only append can import into new streams, but cannot apply erasures.
+        String[] tolerated = job.options().erases() ? new String[0] : new String[] {"NOPERM"};
+        List<List<Object>> reads = unknown.stream().map(stream -> stream.command("ESVER")).toList();
+        Iterator<RespValue> versions = link.callAll(reads, tolerated).iterator();
+        for (StreamRef stream : unknown) {
+            if (versions.next() instanceof RespValue.Int) {
+                plans.put(stream, new StreamErasurePlan(stream, restore));
+            }
+        }
+    }
+
+    private StreamErasurePlan planOf(StreamRef stream) {
+        return Objects.requireNonNull(plans.get(stream));
+    }
+
+    private void lookUp(List<SourceEvent> events) throws IOException {
+        List<List<Object>> reads =
+                events.stream().map(event -> List.<Object>of("EGET", event.id())).toList();
+        Iterator<RespValue> replies = link.callAll(reads).iterator();
+        for (SourceEvent event : events) {
+            StreamRef stream = event.stream();
+            StreamErasurePlan plan = planOf(stream);
+            if (!(replies.next() instanceof RespValue.Dictionary stored)) {
+                plan.identify(event.version(), event.isErased(), /* stored= */ null);
+            } else if (stored.text("stream_id").equals(stream.name())
+                    && stored.text("partition_key")
+                            .equals(stream.keyBy(job.keyRule()).toString())) {
+                plan.identify(
+                        event.version(), event.isErased(), StreamErasurePlan.Event.of(stored));
+            } // Otherwise another partition has the same id, which identifies nothing.
+        }
+    }
+
+    /** Decides what to erase. Returns a message for each reason not to import the file. */
+    List<String> refusals() throws IOException {
+        ImportOptions options = job.options();
+        List<String> refusals = new ArrayList<>();
+        if (options.skipsBad()) {
+            badLines.forEach(job.log()::warn);
+        } else {
+            refusals.addAll(badLines);
+        }
+        if (options.keepsDeleted() && !options.erases()) {
+            return refusals;
+        }
+        List<StreamRef> streams = List.copyOf(plans.keySet());
+        for (int start = 0; start < streams.size(); start += Importer.BATCH_LINES) {
+            List<StreamRef> part =
+                    streams.subList(start, Math.min(streams.size(), start + Importer.BATCH_LINES));
+            for (Map.Entry<StreamRef, StreamBounds> stream :
+                    StreamBounds.of(part, link).entrySet()) {
+                StreamErasurePlan plan = planOf(stream.getKey());
+                commands.add(
+                        stream.getKey(),
+                        stream.getValue(),
+                        plan,
+                        plan.resolve(/* includesLost= */ options.erases(), link));
+                if (!stream.getKey().name().startsWith(Deadline.PREFIX)) {
+                    erasedEvents += plan.erasedEvents();
                 }
             }
-            if (leavesEarlierEvents(pending, link)) {
-                log.warn(
-                        "%s: stream %s was erased up to +, but has readable events outside the tombstone's range; check them, and erase them with EERASE"
-                                .formatted(
-                                        pending.item().location(),
-                                        ControlCharacters.escape(pending.stream())));
-            }
         }
-        log.warn(
-                unchecked,
-                "events were erased by version alone, because the file has no versions of their"
-                        + " streams' events. This is correct after a restore, but erases the wrong"
-                        + " events if an earlier import renumbered a stream");
-        return events;
+        plans.clear();
+        if (!options.erases() && !commands.streams().isEmpty()) {
+            refusals.add(
+                    "the source of the file has erased events of these streams, but this store still has their contents:%s%nTo erase them permanently, add --erase. To keep them, add --keep-deleted"
+                            .formatted(StreamRef.list(commands.streams())));
+        }
+        String suspects = commands.describeSuspects();
+        if (!suspects.isEmpty() && !options.keepsDeleted()) {
+            refusals.add(
+                    "the file cannot prove whether its erasures mean the following events. It lacks the ids of events that the source had trimmed or lost, and of all events in an export of tombstones before 0.11.0:%s%nRead the events with ESCAN, and run the command only for those that the erasure meant. Then repeat the import with --keep-deleted, which keeps the others"
+                            .formatted(suspects));
+        } else if (!suspects.isEmpty()) {
+            job.log()
+                    .warn(
+                            "kept these events, which the file cannot prove to be erased:"
+                                    + suspects);
+        }
+        return refusals;
     }
 
-    /**
-     * Returns true if an erasure up to {@code +} leaves older events, which its server may have
-     * lost.
-     */
-    private boolean leavesEarlierEvents(PendingErasure pending, ReconnectingClient link)
-            throws IOException {
-        if (pending.covered().lastVersion() != Long.MAX_VALUE
-                || pending.stream().startsWith(Deadline.PREFIX)) {
-            return false;
+    /** Erases the events if the user has asked for it, and returns their number. */
+    long apply() throws IOException {
+        if (!job.options().erases()) {
+            return 0;
         }
-        StreamRef stream = new StreamRef(pending.stream(), pending.key());
-        List<StreamVersionMapping.Range> ranges =
-                mappingOf(pending)
-                        .of(
-                                stream,
-                                new StreamVersionMapping.Range(
-                                        pending.covered().firstVersion(), Long.MAX_VALUE));
-        if (ranges.isEmpty()) {
-            return false;
-        }
-        Long millis = pending.item().event().timestampMillis();
-        long next = ranges.getFirst().first();
-        while (true) {
-            RespValue page = link.call(stream.command("ESCAN", next, "+"), "NOPERM");
-            List<RespValue.Dictionary> events =
-                    page instanceof RespValue.Failed ? List.of() : StreamRef.eventsOf(page);
-            if (events.isEmpty()) {
-                return false;
-            }
-            for (RespValue.Dictionary event : events) {
-                if (!event.text("event_name").equals(Tombstone.ERASED_NAME)) {
-                    return millis == null || event.number("timestamp") < millis;
-                }
-            }
-            next = events.getLast().number("stream_version") + 1;
-        }
-    }
-
-    /**
-     * Old checkpoints are never imported, a restored store may lack the events, and the server
-     * erases deadline records with their stream.
-     */
-    private static boolean isExpected(RespValue.Failed error, PendingErasure pending) {
-        return error.message().contains(StreamTrimOperation.CHECKPOINT_STAYS)
-                || error.message().contains(ErasureErrors.BEYOND_STREAM)
-                || (pending.stream().startsWith(Deadline.PREFIX)
-                        && error.message().contains("is a system stream"));
-    }
-
-    /**
-     * Returns true if the stream has no events, but a deadline from before an erasure of no events.
-     */
-    private boolean erasesOnlyADeadline(PendingErasure pending, ReconnectingClient link)
-            throws IOException {
-        Long millis = pending.item().event().timestampMillis();
-        StreamId id = StreamId.of(pending.stream());
-        if (pending.versions().first() <= pending.versions().last()
-                || millis == null
-                || !Deadline.isAllowedOn(id)
-                || !new StreamRef(pending.stream(), pending.key())
-                        .firstPage(0, Long.MAX_VALUE, link)
-                        .isEmpty()) {
-            return false;
-        }
-        StreamRef records = new StreamRef(Deadline.PREFIX + pending.stream(), keyOf(pending));
-        List<RespValue.Dictionary> last =
-                StreamRef.eventsOf(link.call(records.command("ESCAN", "+", "-", "COUNT", 1)));
-        return !last.isEmpty() && last.getFirst().number("timestamp") <= millis;
-    }
-
-    private List<List<Object>> commandsOf(PendingErasure pending, ReconnectingClient link)
-            throws IOException {
-        List<List<Object>> commands = new ArrayList<>();
-        List<StreamVersionMapping.Range> ranges = new ArrayList<>(rangesOf(pending, link));
-        ranges.removeIf(range -> range.last() < range.first()); // all events had been trimmed
-        for (StreamVersionMapping.Range trimmed : trimmedRangesOf(pending, link).reversed()) {
-            boolean joins = !ranges.isEmpty() && ranges.getFirst().first() == trimmed.last() + 1;
-            ranges.addFirst(
-                    joins
-                            ? new StreamVersionMapping.Range(
-                                    trimmed.first(), ranges.removeFirst().last())
-                            : trimmed);
-        }
-        if (!ranges.isEmpty() && coversTrimmedStart(pending, ranges.getFirst(), link)) {
-            ranges.addFirst(new StreamVersionMapping.Range(0, ranges.removeFirst().last()));
-        }
-        if (ranges.isEmpty() && erasesOnlyADeadline(pending, link)) {
-            ranges.add(
-                    new StreamVersionMapping.Range(
-                            pending.versions().last(), pending.versions().last()));
-        }
-        for (StreamVersionMapping.Range range : ranges) {
-            List<Object> command =
-                    new ArrayList<>(
-                            List.of("EERASE", pending.stream(), range.first(), range.last()));
-            ImportBatch.addOption(command, "PARTITION_KEY", keyOf(pending));
-            ImportBatch.addOption(
-                    command,
-                    "EVENT_ID",
-                    commands.isEmpty() ? pending.item().event().eventId() : null);
-            commands.add(command);
-        }
-        return commands;
-    }
-
-    /** Returns true if the erasure began at version 0, and all events before the range are gone. */
-    private static boolean coversTrimmedStart(
-            PendingErasure pending, StreamVersionMapping.Range range, ReconnectingClient link)
-            throws IOException {
-        StreamRef stream = new StreamRef(pending.stream(), pending.key());
-        return pending.fromVersion() == 0
-                && pending.versions().first() > 0
-                && range.first() > 0
-                && stream.firstPage(0, range.first() - 1, link).isEmpty();
-    }
-
-    /** Returns even a default key, because without it the server considers other keys too. */
-    private UUID keyOf(PendingErasure pending) {
-        return new StreamRef(pending.stream(), pending.key()).keyBy(keyRule).toUuid();
-    }
-
-    private List<StreamVersionMapping.Range> rangesOf(
-            PendingErasure pending, ReconnectingClient link) throws IOException {
-        StreamRef stream = new StreamRef(pending.stream(), pending.key());
-        StreamVersionMapping.Range old = pending.versions();
-        Long millis = pending.item().event().timestampMillis();
-        if (mappingOf(pending).hasLinesOf(stream)
-                || millis == null
-                || old.first() > tombstones.lastTrimmedVersion(stream)) {
-            return mappingOf(pending).of(stream, old);
-        }
-        // The erased events were trimmed before the export. If the stream restarted at version 0 in
-        // the target store, newer events now have those versions.
-        long last = lastVersionUntil(millis, stream, old, link);
-        return last < old.first()
-                ? List.of()
-                : List.of(new StreamVersionMapping.Range(old.first(), last));
-    }
-
-    /**
-     * Finds the requested events that the source had trimmed, and that a restored store may have.
-     */
-    private List<StreamVersionMapping.Range> trimmedRangesOf(
-            PendingErasure pending, ReconnectingClient link) throws IOException {
-        StreamRef stream = new StreamRef(pending.stream(), pending.key());
-        var old =
-                new StreamVersionMapping.Range(
-                        pending.fromVersion(), pending.versions().first() - 1);
-        long millis =
-                Objects.requireNonNullElse(
-                        pending.item().event().timestampMillis(), Long.MAX_VALUE);
-        List<StreamVersionMapping.Range> ranges = new ArrayList<>();
-        for (StreamVersionMapping.Range range : mappingOf(pending).of(stream, old)) {
-            long last = lastVersionUntil(millis, stream, range, link);
-            if (last >= range.first()) {
-                ranges.add(new StreamVersionMapping.Range(range.first(), last));
-            }
-        }
-        return ranges;
-    }
-
-    /** Returns the version before the range's first event that is newer than {@code millis}. */
-    private static long lastVersionUntil(
-            long millis,
-            StreamRef stream,
-            StreamVersionMapping.Range range,
-            ReconnectingClient link)
-            throws IOException {
-        long last = range.first() - 1;
-        while (last < range.last()) {
-            List<RespValue.Dictionary> events = stream.firstPage(last + 1, range.last(), link);
-            if (events.isEmpty()) {
-                break;
-            }
-            for (RespValue.Dictionary event : events) {
-                if (event.number("timestamp") > millis) {
-                    return last;
-                }
-                last = event.number("stream_version");
-            }
-        }
-        return last;
+        commands.run(job.options().keepsDeleted());
+        return erasedEvents;
     }
 }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 
 /** A dry run of an import: compares the file's lines with the server before anything is stored. */
 final class ImportDryRun {
@@ -55,9 +54,11 @@ final class ImportDryRun {
     }
 
     private boolean needsComparison(EventLine line) {
-        return canExpire
-                || prescan.hasSnapshotsOf(line.streamRef())
-                || SnapshotLine.of(line) != null;
+        return !line.isDeadline()
+                && !ErasureImporter.isErasureTombstone(line)
+                && (canExpire
+                        || prescan.hasSnapshotsOf(line.streamRef())
+                        || SnapshotLine.of(line) != null);
     }
 
     private static StreamBounds boundsOf(
@@ -91,8 +92,8 @@ final class ImportDryRun {
         }
     }
 
-    /** Returns the streams whose snapshots will not match; call after the last line. */
-    Set<StreamRef> mismatchedSnapshots() throws IOException {
-        return predictor.mismatched(link);
+    /** Predicts which snapshots will not match; call after the last line. */
+    SnapshotMismatchPredictor.Forecast snapshots() throws IOException {
+        return predictor.forecast(prescan.tombstones(), link);
     }
 }

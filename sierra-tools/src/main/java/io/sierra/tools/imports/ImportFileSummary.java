@@ -6,7 +6,6 @@ import io.sierra.tools.format.SnapshotLine;
 import io.sierra.tools.remote.StreamRef;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongHashSet;
 
@@ -30,7 +29,7 @@ final class ImportFileSummary {
     /** A sparse bit set of the numbers of the lines that are stored under another event id. */
     private final Long2LongHashMap storedLines = new Long2LongHashMap(0);
 
-    /** The versions of these lines in the store, only for streams with snapshots or erasures. */
+    /** The versions of these lines in the store, only for streams with snapshots. */
     private final Long2LongHashMap positions = new Long2LongHashMap(-1);
 
     void add(ImportFileReader.Location location, EventLine event, PartitionKeyMapper keyMapper) {
@@ -45,6 +44,7 @@ final class ImportFileSummary {
         }
         hasExportedEvents |= event.isExported();
         hasCheckpoints |= CheckpointStreamNaming.isCheckpoint(event.stream(), event.name());
+        tombstones.addEvent(location, event);
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
             snapshots.add(snapshot.base());
@@ -98,7 +98,7 @@ final class ImportFileSummary {
 
     /** Records the version of the stored event that has a line's contents, unless it is -1. */
     void recordPosition(ImportBatch.Item item, long position) {
-        if (position >= 0 && needsVersionsOf(item.event().streamRef())) {
+        if (position >= 0 && hasSnapshotsOf(item.event().streamRef())) {
             positions.put(item.location().lineNumber(), position);
         }
     }
@@ -108,13 +108,8 @@ final class ImportFileSummary {
         return isStoredUnderOtherId(item) ? positions.get(item.location().lineNumber()) : -1;
     }
 
-    /** Returns true if snapshots or erasures in the file refer to versions of the stream. */
-    boolean needsVersionsOf(StreamRef stream) {
-        return hasSnapshotsOf(stream) || tombstones.erasesFrom(stream);
-    }
-
-    Stream<StreamRef> streamsWithSnapshots() {
-        return snapshots.stream();
+    boolean hasDeadlines() {
+        return !streamsWithDeadlines.isEmpty();
     }
 
     boolean hasSnapshots() {

@@ -23,14 +23,13 @@ final class ImportLineSelector {
     private final ImportFileSummary prescan;
     private final Consumer<String> warn;
     private final PartitionKeyMapper keyMapper;
-    private final ErasureImporter erasureImporter;
     private final CheckpointImporter checkpoints = new CheckpointImporter();
 
     private final EventIdGenerator derivedIds;
     private Slice slice = Slice.ALL;
     private boolean hasExportedLines;
     private long skippedUserLines;
-    private long skippedErasures;
+    private boolean selectsErasuresAndDeadlines;
     private long skippedExpiries;
     private long skippedDeadlineRecords;
     private long deleted;
@@ -43,7 +42,6 @@ final class ImportLineSelector {
         this.options = options;
         this.prescan = prescan;
         this.warn = warn;
-        this.erasureImporter = new ErasureImporter(prescan.tombstones(), keyRule);
         this.derivedIds = new EventIdGenerator(options, keyRule);
         this.keyMapper = new PartitionKeyMapper(keyRule);
     }
@@ -76,7 +74,7 @@ final class ImportLineSelector {
         }
         EventLine surviving =
                 prescan.tombstones().apply(file.location(), remapped, this::countDeleted);
-        EventLine selected = surviving == null ? null : select(surviving, line, file);
+        EventLine selected = surviving == null ? null : select(surviving, remapped, line, file);
         return selected == null
                 ? null
                 : new ImportBatch.Item(
@@ -100,7 +98,7 @@ final class ImportLineSelector {
         while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
             try {
                 ImportBatch.Item item = itemOf(line, file);
-                if (item != null && !item.event().isDeadline()) {
+                if (item != null && (selectsErasuresAndDeadlines || !item.event().isDeadline())) {
                     items.add(item);
                     bytes += line.lengthBytes();
                 }
@@ -118,7 +116,8 @@ final class ImportLineSelector {
         log.endPass("compared with the store");
     }
 
-    private @Nullable EventLine select(EventLine event, ChunkedBuffer line, ImportFileReader file)
+    private @Nullable EventLine select(
+            EventLine event, EventLine unerased, ChunkedBuffer line, ImportFileReader file)
             throws IOException, BadLineException {
         if (checkpoints.collect(file.location(), event)) {
             return null;
@@ -128,12 +127,7 @@ final class ImportLineSelector {
             return null;
         }
         if (ErasureImporter.isErasureTombstone(event)) {
-            if (options.erases()) {
-                erasureImporter.add(file.location(), event, keyMapper);
-            } else {
-                skippedErasures++;
-            }
-            return null;
+            return selectsErasuresAndDeadlines ? event : null;
         }
         if (ServerStateCheck.isRecord(event)) {
             return null;
@@ -147,7 +141,7 @@ final class ImportLineSelector {
             return null;
         }
         return event.eventId() == null
-                ? event.with(derivedIds.of(event, line), event.partitionKey())
+                ? event.with(derivedIds.of(unerased, line), event.partitionKey())
                 : event;
     }
 
@@ -161,8 +155,9 @@ final class ImportLineSelector {
         deleted++;
     }
 
-    ErasureImporter erasureImporter() {
-        return erasureImporter;
+    /** Also passes these lines to {@link #forEachBatch}, although no import appends them. */
+    void selectErasuresAndDeadlines() {
+        selectsErasuresAndDeadlines = true;
     }
 
     CheckpointImporter checkpoints() {
@@ -174,9 +169,6 @@ final class ImportLineSelector {
         reportSkipped(
                 skippedUserLines,
                 "lines of the stream $users, which defines users; add --users to import them");
-        reportSkipped(
-                skippedErasures,
-                "StreamErased lines, which erase events; add --erase to apply them");
         reportSkipped(
                 skippedExpiries,
                 "StreamTrimmed and PrefixExpired lines: they refer to versions and sequences of the"

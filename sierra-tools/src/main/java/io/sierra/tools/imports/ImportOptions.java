@@ -85,8 +85,8 @@ public final class ImportOptions {
     @Option(
             names = "--erase",
             description =
-                    "Also apply the file's StreamErased tombstones, which erase events. The streams"
-                            + " must have the same versions as in the source store.")
+                    "Permanently erase the events of the store that the file shows as erased."
+                            + " Events that only have the same versions are not affected.")
     private boolean erases;
 
     @Option(
@@ -119,14 +119,16 @@ public final class ImportOptions {
             names = "--append-older",
             description =
                     "Append to a trimmed stream even if the lines are not newer than the stream's"
-                            + " oldest event. Such lines may have been imported before.")
+                        + " oldest event. Such lines may have been imported before. Also set"
+                        + " deadlines that this store may have canceled since an earlier import.")
     private boolean appendsOlder;
 
     @Option(
             names = "--keep-deleted",
             description =
-                    "Keep the events and deadlines that the source store has deleted, erased or"
-                            + " canceled since an earlier import.")
+                    "Keep the events, deadlines and groups that the source store has deleted,"
+                            + " erased or canceled since an earlier import. With --erase, keep the"
+                            + " events that the file cannot prove to be erased.")
     private boolean keepsDeleted;
 
     @Mixin private ServerStateOptions serverState = new ServerStateOptions();

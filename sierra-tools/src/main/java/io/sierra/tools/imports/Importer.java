@@ -35,7 +35,8 @@ public final class Importer implements AutoCloseable {
     private final ImportJob job;
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
-    private final DeadlineImporter deadlines = new DeadlineImporter();
+    private final DeadlineImporter deadlines;
+    private final ErasureImporter erasures;
     private final ImportLineSelector selector;
 
     /** Null if the whole input was validated before the import began. */
@@ -85,10 +86,12 @@ public final class Importer implements AutoCloseable {
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
         this.job = new ImportJob(input, link, options, log, keyRule, prescan);
+        this.deadlines = new DeadlineImporter(job);
+        this.erasures = new ErasureImporter(job);
         this.selector = job.newSelector(log::warn);
         this.serverState = new ServerStateCheck(options.serverState());
         this.appender =
-                new EventAppender(job, guard, reimports, this::mapVersion, this::onRejected);
+                new EventAppender(job, guard, reimports, snapshots::onStored, this::onRejected);
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
@@ -176,7 +179,7 @@ public final class Importer implements AutoCloseable {
         List<String> refusals = new ArrayList<>(comparison.refusals());
         refusals.addAll(serverState.refusals(link, log::warn));
         refusals.addAll(
-                new SystemLineCheck(job, reimports, snapshots).refusals(outcomeOfRejection()));
+                new SystemLineCheck(job, reimports, snapshots, erasures, deadlines).refusals());
         refusals.forEach(log::warn);
         if (refusals.isEmpty()) {
             validator.reportGaps();
@@ -203,6 +206,7 @@ public final class Importer implements AutoCloseable {
             file.detectPauses();
         }
         try {
+            erased = erasures.apply();
             while (sendNextBatch(file)) {
                 log.update(summary().total(), file);
             }
@@ -213,10 +217,9 @@ public final class Importer implements AutoCloseable {
             if (!isAtBadLine) {
                 file.requireNoReadError();
                 sendDeferredSnapshots();
-                erased = selector.erasureImporter().applyAll(link, log, this::onRejected);
                 importCheckpoints();
                 snapshots.report(log::warn);
-                deadlines.applyAll(link, this::onRejected);
+                deadlines.applyAll(this::onRejected);
             }
         } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
@@ -317,9 +320,6 @@ public final class Importer implements AutoCloseable {
         try {
             ImportBatch.Item item = selector.itemOf(line, file);
             if (item != null && !deadlines.defer(item)) {
-                if (isErasureTarget(item.event())) {
-                    selector.erasureImporter().onRead(item.event());
-                }
                 items.add(item);
                 if (pipe != null) {
                     pipe.onLine(item.event(), line, file);
@@ -329,18 +329,6 @@ public final class Importer implements AutoCloseable {
         } catch (BadLineException e) {
             return reportBad(file.location(), String.valueOf(e.getMessage()));
         }
-    }
-
-    private void mapVersion(EventLine line, long version) {
-        snapshots.onStored(line, version);
-        if (isErasureTarget(line)) {
-            selector.erasureImporter().onStored(line, version);
-        }
-    }
-
-    /** Returns true if the line's new version is needed to apply an erasure in the file. */
-    private boolean isErasureTarget(EventLine line) {
-        return options.erases() && prescan.tombstones().erasesFrom(line.streamRef());
     }
 
     private void onRejected(ImportBatch.Item item, String reason) {

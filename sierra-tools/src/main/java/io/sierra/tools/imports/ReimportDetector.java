@@ -1,7 +1,6 @@
 package io.sierra.tools.imports;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamBounds;
 import io.sierra.tools.remote.StreamRef;
@@ -12,6 +11,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongHashSet;
@@ -81,43 +81,44 @@ final class ReimportDetector {
             List<Object> eslife = candidate.stream().command("ESLIFE");
             ImportBatch.addOption(eslife, "WITH", "TRIMMED");
             commands.add(eslife);
-            if (candidate.bounds().hasLiveEvents()) {
-                List<Object> scan =
-                        candidate.stream().command("ESCAN", candidate.bounds().first(), "+");
-                ImportBatch.addOption(scan, "COUNT", 1);
-                commands.add(scan);
-            }
+            commands.add(candidate.stream().command("ESCAN", "-", "+", "COUNT", 1, "PREVIEW", 0));
         }
         Iterator<RespValue> replies = link.callAll(commands, "NOPERM").iterator();
         for (Candidate candidate : batch) {
-            long limit = latestTrimmedMillis(replies.next());
-            if (candidate.bounds().hasLiveEvents()) {
-                for (RespValue.Dictionary oldest : StreamRef.eventsOf(replies.next())) {
-                    limit = Math.max(limit, oldest.number("timestamp"));
-                }
-            }
-            if (candidate.millis() <= limit) {
+            if (candidate.millis() <= ageLimit(replies.next(), replies.next())) {
                 tooOld.add(candidate.stream());
             }
         }
     }
 
-    /** Parses the last trimmed time from ESLIFE; Long.MIN_VALUE if not permitted. */
-    private static long latestTrimmedMillis(RespValue reply) throws IOException {
-        if (reply instanceof RespValue.Failed) {
-            return Long.MIN_VALUE;
+    /** Returns the latest timestamp that a line may have had if it was imported and has expired. */
+    private static long ageLimit(RespValue eslife, RespValue firstPage) throws IOException {
+        Long trimmed =
+                eslife instanceof RespValue.Dictionary fields
+                                && fields.get("latest_trimmed_time")
+                                        instanceof RespValue.Int(long millis)
+                        ? millis
+                        : null;
+        long limit = Objects.requireNonNullElse(trimmed, Long.MIN_VALUE);
+        if (firstPage instanceof RespValue.Failed) {
+            return limit;
         }
-        RespValue millis = reply.asDictionary().get("latest_trimmed_time");
-        return millis instanceof RespValue.Null ? Long.MIN_VALUE : millis.asNumber();
+        List<RespValue.Dictionary> oldest = StreamRef.eventsOf(firstPage);
+        if (oldest.isEmpty()) {
+            return Objects.requireNonNullElse(trimmed, Long.MAX_VALUE);
+        }
+        return oldest.getFirst().number("stream_version") == 0
+                ? Long.MIN_VALUE
+                : Math.max(limit, oldest.getFirst().number("timestamp"));
     }
 
-    /** Throws if a stream's lines could be ones that were already imported and have expired. */
-    void requireNewer(String outcome) {
-        if (!tooOld.isEmpty()) {
-            throw new CommandFailedException(
-                    "%s: these streams have lost events to a trim or a retention policy, and their lines are not newer than the lost events or the oldest remaining one:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
-                            .formatted(outcome, StreamRef.list(tooOld)));
-        }
+    /** Returns a message if a stream's lines could have been imported before and have expired. */
+    List<String> refusals() {
+        return tooOld.isEmpty()
+                ? List.of()
+                : List.of(
+                        "these streams have lost events to a trim or a retention policy, and their lines are not known to be newer than the lost events and the oldest remaining one:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
+                                .formatted(StreamRef.list(tooOld)));
     }
 
     /** Returns true if the server has this line or a later line of the same stream. */

@@ -29,14 +29,22 @@ final class SnapshotImporter implements AutoCloseable {
             "the snapshots of these streams refer to versions that differ in this store, so they"
                 + " would produce a wrong state:%s%nThe streams were trimmed or deleted before the"
                 + " export, or have other events here. Add --renumber to adjust the snapshots to"
-                + " the new versions. To keep the versions, use backup and restore";
+                + " the new versions, and to skip those that cannot be adjusted. To keep the"
+                + " versions, use backup and restore";
+
+    private static final String WITHOUT_EVENTS =
+            "--renumber cannot adjust the new snapshots of these streams, because the file has none"
+                + " of their events, and this store may number them differently:%s%nImport an"
+                + " export that includes the streams' events. If the source has trimmed all of"
+                + " them, import into an empty store, or add --skip-bad to skip these snapshots and"
+                + " lose the state of the trimmed events that this store lacks";
 
     private final ImportFileSummary prescan;
     private final ReimportDetector reimports;
     private final boolean renumbers;
 
     /** With --skip-bad, a line that the server rejects shifts versions after the dry run. */
-    private final boolean defersAll;
+    private final boolean skipsBad;
 
     private final Set<StreamRef> expectedMismatches = new HashSet<>();
     private final StreamVersionMapping versionMapping = new StreamVersionMapping();
@@ -60,16 +68,21 @@ final class SnapshotImporter implements AutoCloseable {
         this.prescan = prescan;
         this.reimports = reimports;
         this.renumbers = options.renumbers();
-        this.defersAll = options.skipsBad();
+        this.skipsBad = options.skipsBad();
     }
 
-    /** Records the dry run's mismatched streams; throws if any exist without --renumber. */
-    void expectMismatches(Set<StreamRef> streams, String outcome) {
-        if (!renumbers && !streams.isEmpty()) {
-            throw new CommandFailedException(
-                    outcome + ": " + MISMATCH.formatted(StreamRef.list(streams)));
+    /** Takes the result of the dry run, and returns the reasons not to import the file. */
+    List<String> expect(SnapshotMismatchPredictor.Forecast forecast) {
+        expectedMismatches.addAll(forecast.mismatched());
+        if (!renumbers) {
+            return expectedMismatches.isEmpty()
+                    ? List.of()
+                    : List.of(MISMATCH.formatted(StreamRef.list(expectedMismatches)));
         }
-        expectedMismatches.addAll(streams);
+        expectedMismatches.addAll(forecast.withoutEvents());
+        return skipsBad || forecast.withoutEvents().isEmpty()
+                ? List.of()
+                : List.of(WITHOUT_EVENTS.formatted(StreamRef.list(forecast.withoutEvents())));
     }
 
     /** Defers the line and returns true if it is a snapshot whose version may not match. */
@@ -80,7 +93,7 @@ final class SnapshotImporter implements AutoCloseable {
         }
         SnapshotLine snapshot = SnapshotLine.of(item.event());
         if (snapshot == null
-                || (!defersAll
+                || (!skipsBad
                         && prescan.includes(item.location())
                         && !expectedMismatches.contains(snapshot.base()))) {
             return false;
@@ -181,20 +194,6 @@ final class SnapshotImporter implements AutoCloseable {
 
     /** Reports the snapshots that were not stored; throws if they needed --renumber. */
     void report(Consumer<String> warn) {
-        List<StreamRef> unchecked =
-                prescan.streamsWithSnapshots()
-                        .filter(stream ->
-                                renumbers
-                                        && !versionMapping.hasLinesOf(stream)
-                                        && !expectedMismatches.contains(stream))
-                        .toList();
-        if (!unchecked.isEmpty()) {
-            warn.accept(
-                    "the snapshots of these streams keep their versions, because the file has no"
-                        + " versions of their events. If an earlier import renumbered a stream, its"
-                        + " snapshots produce a wrong state and must be erased:"
-                            + StreamRef.list(unchecked));
-        }
         if (skipped > 0) {
             warn.accept(
                     "%,d snapshots were skipped: they cannot be adjusted to the versions in this store"

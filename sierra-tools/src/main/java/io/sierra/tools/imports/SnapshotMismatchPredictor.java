@@ -86,20 +86,37 @@ final class SnapshotMismatchPredictor {
         return streams.computeIfAbsent(line.streamRef(), _ -> new StreamForecast());
     }
 
-    /** Returns the streams that get renumbered or lack the events that their snapshot covers. */
-    Set<StreamRef> mismatched(ReconnectingClient link) throws IOException {
+    /**
+     * The streams whose snapshots cannot be stored as they are.
+     *
+     * @param mismatched the streams that get renumbered or lack the events that a snapshot covers
+     * @param withoutEvents the streams that exist in the target, and of which the file has a new
+     *     snapshot but no event that shows how their versions correspond
+     */
+    record Forecast(Set<StreamRef> mismatched, Set<StreamRef> withoutEvents) {}
+
+    Forecast forecast(ImportTombstoneIndex tombstones, ReconnectingClient link) throws IOException {
         List<StreamRef> all = List.copyOf(newest.keySet());
-        Set<StreamRef> mismatched = new HashSet<>();
+        Forecast result = new Forecast(new HashSet<>(), new HashSet<>());
         for (int start = 0; start < all.size(); start += Importer.BATCH_LINES) {
             List<StreamRef> part =
                     all.subList(start, Math.min(all.size(), start + Importer.BATCH_LINES));
-            for (var stream : StreamBounds.of(part, link).entrySet()) {
-                if (!matches(stream.getKey(), stream.getValue(), link)) {
-                    mismatched.add(stream.getKey());
+            for (var entry : StreamBounds.of(part, link).entrySet()) {
+                StreamRef stream = entry.getKey();
+                Snapshot snapshot = Objects.requireNonNull(newest.get(stream));
+                if (!matches(stream, entry.getValue(), link)) {
+                    result.mismatched().add(stream);
+                }
+                // A snapshot from before the trimmed events gave no state in the source either.
+                if (entry.getValue().exists()
+                        && !streams.containsKey(stream)
+                        && !snapshot.isStored()
+                        && snapshot.coveredVersion() >= tombstones.lastTrimmedVersion(stream)) {
+                    result.withoutEvents().add(stream);
                 }
             }
         }
-        return mismatched;
+        return result;
     }
 
     private boolean matches(StreamRef stream, StreamBounds bounds, ReconnectingClient link)

@@ -1,10 +1,9 @@
 package io.sierra.tools.imports;
 
 import io.sierra.tools.format.EventLine;
+import io.sierra.tools.imports.VersionSet.Range;
 import io.sierra.tools.remote.StreamRef;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -15,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  * events expired before the export, because the imported stream has no gaps.
  */
 final class StreamVersionMapping {
-    /** An inclusive range of stream versions. */
-    record Range(long first, long last) {}
-
     /** A run of consecutive versions up to {@code last} (inclusive), all shifted equally. */
     private record ShiftedRun(long last, long shift) {}
 
@@ -66,24 +62,10 @@ final class StreamVersionMapping {
         }
     }
 
-    /** Returns true if a version in the range may refer to several events, as in merged streams. */
-    boolean isAmbiguous(StreamRef stream, Range old) {
+    /** Returns true if the version may refer to several events, as in merged streams. */
+    private boolean isAmbiguous(StreamRef stream, long old) {
         Range range = ambiguous.get(stream);
-        return range != null && range.first() <= old.last() && old.first() <= range.last();
-    }
-
-    /** Returns true if the version precedes renumbered lines that follow other stored events. */
-    boolean mayBeFromEarlierFile(StreamRef stream, long old) {
-        NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
-        return runs != null
-                && !runs.isEmpty()
-                && !isUnshifted(runs)
-                && old < runs.firstKey()
-                && runs.firstKey() + runs.firstEntry().getValue().shift() > 0;
-    }
-
-    private static boolean isUnshifted(NavigableMap<Long, ShiftedRun> runs) {
-        return runs.values().stream().allMatch(run -> run.shift() == 0);
+        return range != null && range.contains(old);
     }
 
     /**
@@ -96,7 +78,7 @@ final class StreamVersionMapping {
         if (runs == null
                 || runs.isEmpty()
                 || old > runs.lastEntry().getValue().last()
-                || isAmbiguous(stream, new Range(old, old))) {
+                || isAmbiguous(stream, old)) {
             return null;
         }
         Map.Entry<Long, ShiftedRun> run = runs.floorEntry(old);
@@ -105,22 +87,5 @@ final class StreamVersionMapping {
         }
         ShiftedRun next = runs.get(old + 1);
         return next == null ? null : old + next.shift();
-    }
-
-    /** Translates a range of versions in the file into ranges in the target store. */
-    List<Range> of(StreamRef stream, Range old) {
-        NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
-        if (runs == null || (!runs.isEmpty() && isUnshifted(runs))) {
-            return List.of(old);
-        }
-        List<Range> ranges = new ArrayList<>();
-        runs.forEach((start, run) -> {
-            long first = Math.max(start, old.first());
-            long last = Math.min(run.last(), old.last());
-            if (first <= last) {
-                ranges.add(new Range(first + run.shift(), last + run.shift()));
-            }
-        });
-        return ranges;
     }
 }

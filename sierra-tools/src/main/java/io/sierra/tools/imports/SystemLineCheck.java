@@ -2,45 +2,59 @@ package io.sierra.tools.imports;
 
 import io.sierra.tools.remote.StreamBounds;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Before anything is stored, checks that the snapshots, checkpoints and erasures of a file can be
- * applied, and that its lines were not imported before and have expired.
+ * Before anything is stored, checks that the erasures, snapshots, checkpoints and deadlines of a
+ * file can be applied, and that its lines were not imported before and have expired.
  */
-final class SystemLineCheck {
-
-    private final ImportJob job;
-    private final ReimportDetector reimports;
-    private final SnapshotImporter snapshots;
-
-    SystemLineCheck(ImportJob job, ReimportDetector reimports, SnapshotImporter snapshots) {
-        this.job = job;
-        this.reimports = reimports;
-        this.snapshots = snapshots;
-    }
+record SystemLineCheck(
+        ImportJob job,
+        ReimportDetector reimports,
+        SnapshotImporter snapshots,
+        ErasureImporter erasures,
+        DeadlineImporter deadlines) {
 
     /** Returns a message for each reason not to import the file. */
-    List<String> refusals(String outcome) throws IOException {
+    List<String> refusals() throws IOException {
         ImportOptions options = job.options();
+        ImportFileSummary prescan = job.prescan();
         boolean canExpire = StreamBounds.canExpire(job.link());
-        boolean validatesCheckpoints =
-                options.unfinished() == null && job.prescan().hasCheckpoints();
-        if (!canExpire && !job.prescan().hasSnapshots() && !validatesCheckpoints) {
+        if (!canExpire
+                && !options.erases()
+                && !prescan.hasSnapshots()
+                && !prescan.hasCheckpoints()
+                && !prescan.hasDeadlines()
+                && !prescan.tombstones().mayShowErasures()) {
             return List.of();
         }
         ImportLineSelector lines = job.newSelector(_ -> {});
-        ImportDryRun dryRun = new ImportDryRun(job.link(), job.prescan(), reimports, canExpire);
+        lines.selectErasuresAndDeadlines();
+        ImportDryRun dryRun = new ImportDryRun(job.link(), prescan, reimports, canExpire);
+        DeadlineCheck deadlineCheck = new DeadlineCheck(job, deadlines);
         try (ImportFileReader file = job.input().open()) {
-            lines.forEachBatch(file, job.log(), dryRun::compare);
+            lines.forEachBatch(
+                    file,
+                    job.log(),
+                    batch -> {
+                        dryRun.compare(batch);
+                        erasures.compare(batch);
+                        deadlineCheck.compare(batch);
+                    });
         }
-        if (validatesCheckpoints) {
-            lines.checkpoints().requireCaughtUp(job.link());
+        List<String> refusals = new ArrayList<>(erasures.refusals());
+        CheckpointImporter checkpoints = lines.checkpoints();
+        if (options.unfinished() == null) {
+            refusals.addAll(checkpoints.unfinishedConsumers(job.link()));
         }
+        refusals.addAll(
+                new ExistingConsumerCheck(job, reimports).refusals(checkpoints.newestLines()));
         if (!options.appendsOlder()) {
-            reimports.requireNewer(outcome);
+            refusals.addAll(reimports.refusals());
         }
-        snapshots.expectMismatches(dryRun.mismatchedSnapshots(), outcome);
-        return List.of();
+        refusals.addAll(snapshots.expect(dryRun.snapshots()));
+        refusals.addAll(deadlineCheck.refusals());
+        return refusals;
     }
 }

@@ -140,7 +140,10 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
 
     private SegmentFramePrinter printerTo(PrintWriter out) throws IOException {
         if (forImport) {
-            return new ImportFormatPrinter(out, /* isOfStream= */ stream != null);
+            return new ImportFormatPrinter(
+                    out,
+                    /* isOfStream= */ stream != null,
+                    /* omitsEvents= */ stream != null || from > 0);
         }
         return json ? new JsonFramePrinter(out) : new TextFramePrinter(out);
     }

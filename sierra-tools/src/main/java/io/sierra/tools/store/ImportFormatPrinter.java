@@ -10,9 +10,14 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.segment.CorruptRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.tools.JsonPayloads;
+import io.sierra.tools.exports.ErasureLineWriter;
 import io.sierra.tools.exports.EventLineWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The format of {@code sierradb dump} that {@code sierradb import} can read: one event per line.
@@ -21,18 +26,31 @@ import java.io.PrintWriter;
 final class ImportFormatPrinter implements SegmentFramePrinter {
     private final EventLineWriter writer;
     private final boolean isOfStream;
+    private final boolean omitsEvents;
 
-    ImportFormatPrinter(PrintWriter out, boolean isOfStream) throws IOException {
+    /** The tombstones that wait for the ids of their events, in order and by erased stream. */
+    private final List<ErasureLineWriter> erasures = new ArrayList<>();
+
+    private final Map<StreamId, List<ErasureLineWriter>> erasuresByStream = new HashMap<>();
+
+    /**
+     * Creates a printer.
+     *
+     * @param omitsEvents true if the dump may have a tombstone without the events that it erases
+     */
+    ImportFormatPrinter(PrintWriter out, boolean isOfStream, boolean omitsEvents)
+            throws IOException {
         this.writer =
                 new EventLineWriter(
                         JsonPayloads.FACTORY.createGenerator(out), /* embedsAllJson= */ false);
         this.isOfStream = isOfStream;
+        this.omitsEvents = omitsEvents;
     }
 
     @Override
     public void event(String file, FrameReader frame) throws IOException {
         if (isOfStream || !isInternalRecord(frame)) {
-            writer.write(
+            EventLineWriter.Event event =
                     new EventLineWriter.Event(
                             frame.streamId().toString(),
                             new String(frame.nameBytes(), UTF_8),
@@ -44,9 +62,36 @@ final class ImportFormatPrinter implements SegmentFramePrinter {
                             frame.partitionKey().toString(),
                             frame.streamVersion(),
                             frame.partitionId(),
-                            frame.partitionSequence()));
-            writer.flush();
+                            frame.partitionSequence());
+            ErasureLineWriter erasure = omitsEvents ? ErasureLineWriter.of(event, writer) : null;
+            if (erasure == null) {
+                writer.write(event);
+                writer.flush();
+            } else {
+                erasures.add(erasure);
+                erasuresByStream
+                        .computeIfAbsent(erasure.range().streamId(), _ -> new ArrayList<>())
+                        .add(erasure);
+            }
         }
+    }
+
+    /** Prints the tombstones last, after a second scan has found the ids of their events. */
+    @Override
+    public void endOfPartition(PartitionScan partition) throws IOException {
+        if (erasures.isEmpty()) {
+            return;
+        }
+        partition.forEachEvent(event -> {
+            for (ErasureLineWriter erasure :
+                    erasuresByStream.getOrDefault(event.streamId(), List.of())) {
+                erasure.add(event.streamVersion(), eventId(event), event.isErased());
+            }
+        });
+        for (ErasureLineWriter erasure : erasures) {
+            erasure.writeLine();
+        }
+        writer.flush();
     }
 
     /** Returns true for the records of deadlines and stream groups, which export omits too. */

@@ -191,6 +191,40 @@ final class SegmentDumper {
                         printEvents(file, frame, wanted);
                     }
                 });
+        printer.endOfPartition(handler -> forEachEvent(store, partitionId, handler));
+    }
+
+    /** Reads the events that the dump did not select too, and so reports no corruption. */
+    private void forEachEvent(
+            StoreFiles store, int partitionId, SegmentFramePrinter.EventHandler handler)
+            throws IOException {
+        SegmentDumper scan =
+                new SegmentDumper(
+                        new EventVisitor(handler),
+                        new Range(0, Long.MAX_VALUE),
+                        /* withEvents= */ true,
+                        progress);
+        scan.partition(store, partitionId);
+    }
+
+    private record EventVisitor(SegmentFramePrinter.EventHandler handler)
+            implements SegmentFramePrinter {
+        @Override
+        public void event(String file, FrameReader frame) throws IOException {
+            handler.accept(frame);
+        }
+
+        @Override
+        public void frame(String file, FrameReader frame) {}
+
+        @Override
+        public void damage(String file, CorruptRange damage) {}
+
+        @Override
+        public void missing(String file) {}
+
+        @Override
+        public void end(String file, long fileOffset, boolean tornTail) {}
     }
 
     /** Returns false only if checkpoints show that the segment has no sequence in the range. */

@@ -22,4 +22,18 @@ interface SegmentFramePrinter {
 
     /** Prints the offset at which a segment's log ends, and whether a torn write follows. */
     void end(String file, long fileOffset, boolean tornTail) throws IOException;
+
+    /**
+     * Ends the dump of a partition or stream. The printer may need other events of the partition.
+     */
+    default void endOfPartition(PartitionScan partition) throws IOException {}
+
+    /** Reads all readable events of a partition. */
+    interface PartitionScan {
+        void forEachEvent(EventHandler handler) throws IOException;
+    }
+
+    interface EventHandler {
+        void accept(FrameReader event) throws IOException;
+    }
 }

@@ -1,0 +1,200 @@
+package io.sierra.tools.imports;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.Deadline;
+import io.sierra.protocol.id.PartitionKeyRule;
+import io.sierra.server.text.ControlCharacters;
+import io.sierra.storage.read.CheckpointStreamNaming;
+import io.sierra.storage.read.StreamTrimOperation;
+import io.sierra.tools.CommandFailedException;
+import io.sierra.tools.imports.StreamErasurePlan.Suspects;
+import io.sierra.tools.imports.VersionSet.Range;
+import io.sierra.tools.remote.ReconnectingClient;
+import io.sierra.tools.remote.StreamBounds;
+import io.sierra.tools.remote.StreamRef;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Turns the erasure plans of an import into {@code EERASE} commands: those that the import runs,
+ * and those that it only suggests. Knows what the server erases along with a stream's events.
+ */
+final class ErasureCommands {
+    private final ReconnectingClient link;
+    private final PartitionKeyRule keyRule;
+    private final Map<StreamRef, List<Range>> ranges = new HashMap<>();
+    private final Map<StreamRef, List<Suspects>> suspects = new HashMap<>();
+
+    /** The consumers whose newest checkpoint is to be erased, which the server never does. */
+    private final List<StreamRef> currentCheckpoints = new ArrayList<>();
+
+    ErasureCommands(ReconnectingClient link, PartitionKeyRule keyRule) {
+        this.link = link;
+        this.keyRule = keyRule;
+    }
+
+    void add(StreamRef stream, StreamBounds bounds, StreamErasurePlan plan, List<Suspects> found)
+            throws IOException {
+        List<Range> proven = plan.rangesToErase(bounds.first());
+        if (proven.isEmpty() && found.isEmpty()) {
+            return;
+        }
+        if (stream.name().startsWith(Deadline.PREFIX)) {
+            Range some =
+                    proven.isEmpty()
+                            ? found.getFirst().versions().getFirst()
+                            : plan.readable().ranges().getFirst();
+            if (isDeadlineRecord(stream, some.first())) {
+                addDeadline(stream, bounds.last(), plan, found);
+                return;
+            }
+        }
+        if (!CheckpointStreamNaming.contains(stream.name())) {
+            put(stream, proven, found);
+            return;
+        }
+        // An import translates checkpoints, so a copy has only others than the erased ones.
+        put(stream, proven, List.of());
+        if (plan.readable().contains(bounds.last())) {
+            currentCheckpoints.add(stream);
+        }
+    }
+
+    private void put(StreamRef stream, List<Range> proven, List<Suspects> found) {
+        if (!proven.isEmpty()) {
+            ranges.computeIfAbsent(stream, _ -> new ArrayList<>()).addAll(proven);
+        }
+        if (!found.isEmpty()) {
+            suspects.computeIfAbsent(stream, _ -> new ArrayList<>()).addAll(found);
+        }
+    }
+
+    private boolean isDeadlineRecord(StreamRef stream, long version) throws IOException {
+        for (RespValue.Dictionary event : stream.firstPage(version, version, link)) {
+            if (Deadline.isStoredRecord(event.bytes("event_name"), event.bytes("metadata"))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * The server erases deadlines with the events of their stream, so only a stream without events
+     * needs a command, and only if it has no newer deadline.
+     */
+    private void addDeadline(
+            StreamRef records, long lastRecord, StreamErasurePlan plan, List<Suspects> found)
+            throws IOException {
+        StreamRef owner =
+                new StreamRef(
+                        records.name().substring(Deadline.PREFIX.length()), records.partitionKey());
+        StreamBounds bounds =
+                Objects.requireNonNull(StreamBounds.of(List.of(owner), link).get(owner));
+        if (bounds.hasLiveEvents()) {
+            return;
+        }
+        long last = Math.max(0, bounds.last());
+        List<Range> end = List.of(new Range(last, last));
+        put(
+                owner,
+                plan.readable().contains(lastRecord) ? end : List.of(),
+                found.stream()
+                        .filter(next -> next.versions().getLast().contains(lastRecord))
+                        .map(next -> new Suspects(next.erasure(), end))
+                        .toList());
+    }
+
+    /** Returns the streams that have erased events with contents. */
+    Set<StreamRef> streams() {
+        return ranges.keySet();
+    }
+
+    /** Lists the command for each range of suspects, one per line; empty if there are none. */
+    String describeSuspects() {
+        Set<String> lines = new TreeSet<>();
+        suspects.forEach((stream, found) -> {
+            // Every erasure includes all snapshots of its stream.
+            if (!StreamRef.isSnapshotStream(stream.name()) || !ranges.containsKey(stream.base())) {
+                found.forEach(next -> lines.addAll(describe(stream, next)));
+            }
+        });
+        return lines.stream().map("%n  %s"::formatted).collect(Collectors.joining());
+    }
+
+    /**
+     * Suggests the versions of the tombstone if the stream has them, and otherwise all suspects.
+     */
+    private List<String> describe(StreamRef stream, Suspects found) {
+        ErasureLine erasure = found.erasure();
+        long first = erasure.coversLostEvents() ? erasure.lostFrom() : erasure.versions().first();
+        long last = erasure.coversLostEvents() ? Long.MAX_VALUE : erasure.versions().last();
+        List<Range> same =
+                found.versions().stream()
+                        .map(range ->
+                                new Range(
+                                        Math.max(first, range.first()),
+                                        Math.min(last, range.last())))
+                        .filter(range -> range.first() <= range.last())
+                        .toList();
+        return (same.isEmpty() ? found.versions() : same)
+                .stream()
+                        .map(range ->
+                                "%s, for the source's versions %d to %s: %s"
+                                        .formatted(
+                                                erasure.location(),
+                                                first,
+                                                erasure.coversLostEvents() ? "+" : last,
+                                                RedisCliCommand.of(commandOf(stream, range))))
+                        .toList();
+    }
+
+    /** Passes even a default key, because without it the server considers other keys too. */
+    private List<Object> commandOf(StreamRef stream, Range range) {
+        return new StreamRef(stream.name(), stream.keyBy(keyRule).toUuid())
+                .command("EERASE", range.first(), range.last());
+    }
+
+    /** Runs all commands, and then throws if any erased event remains readable. */
+    void run(boolean keepsCheckpoints) throws IOException {
+        List<StreamRef> streams = new ArrayList<>(ranges.keySet());
+        // Snapshots come first, because they prevent the erasure of a part of a trimmed stream.
+        streams.sort(
+                Comparator.comparing(
+                                (StreamRef stream) -> !StreamRef.isSnapshotStream(stream.name()))
+                        .thenComparing(StreamRef::name));
+        StringBuilder failures = new StringBuilder();
+        for (StreamRef stream : streams) {
+            for (Range range : Objects.requireNonNull(ranges.get(stream))) {
+                List<Object> command = commandOf(stream, range);
+                if (link.call(command, ImportBatch.rejections()) instanceof RespValue.Failed error
+                        && !error.message().contains(StreamTrimOperation.CHECKPOINT_STAYS)) {
+                    failures.append(
+                            "%n  %s: %s"
+                                    .formatted(
+                                            RedisCliCommand.of(command),
+                                            ControlCharacters.escape(error.message())));
+                }
+            }
+        }
+        if (!keepsCheckpoints) {
+            currentCheckpoints.forEach(stream ->
+                    failures.append(
+                            "%n  %s: a consumer's newest checkpoint cannot be erased; let the consumer store another, or add --keep-deleted"
+                                    .formatted(ControlCharacters.escape(stream.name()))));
+        }
+        if (!failures.isEmpty()) {
+            throw new CommandFailedException(
+                    "no events were imported, and all erasures were applied except these. Remove"
+                            + " the cause, and repeat the import:"
+                            + failures);
+        }
+    }
+}
