@@ -10,7 +10,7 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
-import io.sierra.tools.imports.Importer;
+import io.sierra.tools.imports.BatchLimits;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -480,7 +480,7 @@ final class VersionedImportTest {
         load("1a 2b");
         String fresh = "fresh-" + streams;
         List<String> rows = Files.readAllLines(write(lines));
-        int count = 4 * Importer.BATCH_LINES;
+        int count = 4 * BatchLimits.LINES;
 
         CommandLineResult run =
                 pipe(

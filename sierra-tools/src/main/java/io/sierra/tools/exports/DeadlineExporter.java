@@ -8,8 +8,8 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.tools.imports.BatchLimits;
 import io.sierra.tools.imports.DeadlineImporter;
-import io.sierra.tools.imports.Importer;
 import io.sierra.tools.remote.ExportScanSpec;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
@@ -174,7 +174,7 @@ final class DeadlineExporter {
                 positionsIn(scan).values().stream().mapToLong(Long::longValue).sorted().toArray();
         positionsIn(scan).forEachLong((hash, _) -> versions.remove(hash));
         positions.remove(scan);
-        int batch = Math.clamp(BATCH_BYTES / maxRecordBytes, 1, Importer.BATCH_LINES);
+        int batch = Math.clamp(BATCH_BYTES / maxRecordBytes, 1, BatchLimits.LINES);
         for (int start = 0; start < sorted.length; start += batch) {
             var _ = link.call(scan.lastPosition()); // makes a follower catch up before the reads
             List<List<Object>> reads =

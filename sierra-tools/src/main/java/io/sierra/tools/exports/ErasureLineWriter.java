@@ -1,7 +1,5 @@
 package io.sierra.tools.exports;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.storage.erase.Tombstone;
@@ -10,7 +8,6 @@ import io.sierra.tools.format.TombstoneEventIds;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,10 +39,9 @@ public final class ErasureLineWriter {
     public static @Nullable ErasureLineWriter of(
             EventLineWriter.Event event, EventLineWriter writer) throws IOException {
         int partition = (int) event.partitionId();
-        if (!Arrays.equals(event.stream(), Tombstone.STREAM.utf8())
-                || !new String(event.name(), UTF_8).equals(Tombstone.EVENT_NAME)
-                || !new String(event.partitionKey(), UTF_8)
-                        .equals(Tombstone.keyOf(partition).toString())) {
+        if (!event.stream().equals(Tombstone.STREAM.toString())
+                || !event.name().equals(Tombstone.EVENT_NAME)
+                || !event.partitionKey().equals(Tombstone.keyOf(partition).toString())) {
             return null;
         }
         Tombstone erasure = Tombstone.parse(partition, 0, 0, 0, event.payload());

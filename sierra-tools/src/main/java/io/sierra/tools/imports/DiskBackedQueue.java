@@ -82,7 +82,7 @@ final class DiskBackedQueue implements AutoCloseable {
         }
         List<ImportBatch.Item> items = new ArrayList<>();
         long bytes = 0;
-        for (; size > 0 && Importer.hasCapacity(items, bytes); size--) {
+        for (; size > 0 && BatchLimits.hasCapacity(items, bytes); size--) {
             ImportBatch.Item item = read(in);
             bytes += item.event().payload().length + item.event().metadata().length;
             items.add(item);

@@ -3,8 +3,6 @@ package io.sierra.tools.imports;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.RejectionReasonRecord;
-import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.Tombstone;
 import io.sierra.tools.CommandFailedException;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.EventLine;
@@ -19,7 +17,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -28,9 +25,6 @@ import java.util.UUID;
  * stream's snapshots, and the file may have newer ones.
  */
 final class ErasureImporter {
-    private static final Set<String> EXPIRY_EVENT_NAMES =
-            Set.of(Expiry.Trim.EVENT_NAME, Expiry.Prefix.EVENT_NAME);
-
     /** Few enough that their contents, which {@code EGET} returns, fit into the heap. */
     private static final int LOOKUPS_PER_REQUEST = 32;
 
@@ -57,24 +51,13 @@ final class ErasureImporter {
         this.commands = new ErasureCommands(link, job.keyRule());
     }
 
-    static boolean isErasureTombstone(EventLine event) {
-        return event.name().equals(Tombstone.EVENT_NAME)
-                && event.streamId().equals(Tombstone.STREAM);
-    }
-
-    /** Returns true if the line is an expiry tombstone, written by a trim or a retention policy. */
-    static boolean isExpiryTombstone(EventLine event) {
-        return EXPIRY_EVENT_NAMES.contains(event.name())
-                && event.streamId().equals(Tombstone.STREAM);
-    }
-
     /** Looks up the events of a batch, and those of its tombstones, in the target store. */
     void compare(List<ImportBatch.Item> batch) throws IOException {
         List<ErasureLine> erasures = new ArrayList<>();
         List<SourceEvent> events = new ArrayList<>();
         for (ImportBatch.Item item : batch) {
             EventLine line = item.event();
-            if (isErasureTombstone(line)) {
+            if (TombstoneLines.isErasure(line)) {
                 addTombstone(item, erasures, events);
             } else if (!line.isDeadline()
                     && (line.isErased()
@@ -176,9 +159,9 @@ final class ErasureImporter {
             return refusals;
         }
         List<StreamRef> streams = List.copyOf(plans.keySet());
-        for (int start = 0; start < streams.size(); start += Importer.BATCH_LINES) {
+        for (int start = 0; start < streams.size(); start += BatchLimits.LINES) {
             List<StreamRef> part =
-                    streams.subList(start, Math.min(streams.size(), start + Importer.BATCH_LINES));
+                    streams.subList(start, Math.min(streams.size(), start + BatchLimits.LINES));
             for (Map.Entry<StreamRef, StreamBounds> stream :
                     StreamBounds.of(part, link).entrySet()) {
                 StreamErasurePlan plan = planOf(stream.getKey());

@@ -18,7 +18,7 @@ final class EventAppender implements AutoCloseable {
      * A file's batches grow up to this size while none needs a retry, which sends most lines again.
      */
     private static final int MAX_BATCH_LINES =
-            Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 17, Importer.BATCH_LINES, 4_000);
+            Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 17, BatchLimits.LINES, 4_000);
 
     private final ImportJob job;
     private final ConcurrentAppendGuard guard;
@@ -29,7 +29,7 @@ final class EventAppender implements AutoCloseable {
     private final StreamVersionCache knownVersions;
     private final Map<Integer, Long> ends = new HashMap<>();
     private final ImportPositionMapping positions = new ImportPositionMapping();
-    private int batchLines = Importer.BATCH_LINES;
+    private int batchLines = BatchLimits.LINES;
 
     private long added;
     private long alreadyStored;
@@ -108,14 +108,14 @@ final class EventAppender implements AutoCloseable {
         batchLines =
                 job.input().isRepeatable()
                         ? Math.min(2 * batchLines, MAX_BATCH_LINES)
-                        : Importer.BATCH_LINES;
+                        : BatchLimits.LINES;
         while (!batch.isDone()) {
             if (batch.sendOnce(job.link(), guard::check)) {
                 backoff.onProgress();
             } else {
                 backoff.pause("appends", batch.lastError());
             }
-            batchLines = batch.isDone() ? batchLines : Importer.BATCH_LINES;
+            batchLines = batch.isDone() ? batchLines : BatchLimits.LINES;
         }
     }
 

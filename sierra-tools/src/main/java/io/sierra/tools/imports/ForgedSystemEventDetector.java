@@ -39,8 +39,7 @@ final class ForgedSystemEventDetector {
             return true;
         }
         if (stream.equals(SystemStreams.ERASED)) {
-            return !ErasureImporter.isErasureTombstone(line)
-                    && !ErasureImporter.isExpiryTombstone(line);
+            return !TombstoneLines.isErasure(line) && !TombstoneLines.isExpiry(line);
         }
         return SystemStreams.isOfGroup(stream)
                 && CheckpointStreamNaming.isCheckpoint(line.stream(), line.name())

@@ -55,7 +55,7 @@ final class ImportDryRun {
 
     private boolean needsComparison(EventLine line) {
         return !line.isDeadline()
-                && !ErasureImporter.isErasureTombstone(line)
+                && !TombstoneLines.isErasure(line)
                 && (canExpire
                         || prescan.hasSnapshotsOf(line.streamRef())
                         || SnapshotLine.of(line) != null);

@@ -48,11 +48,10 @@ final class ImportFileSummary {
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
             snapshots.add(snapshot.base());
-        } else if ((ErasureImporter.isErasureTombstone(event)
-                        || ErasureImporter.isExpiryTombstone(event))
+        } else if ((TombstoneLines.isErasure(event) || TombstoneLines.isExpiry(event))
                 && !ForgedSystemEventDetector.isStray(event)) {
             tombstones.add(location, event, keyMapper);
-            if (ErasureImporter.isExpiryTombstone(event)) {
+            if (TombstoneLines.isExpiry(event)) {
                 trims.add(event, keyMapper);
             }
         }

@@ -100,7 +100,7 @@ public final class ImportInput implements AutoCloseable {
                     public void close() {}
                 };
         try (ImportFileReader file = ImportFileReader.of(name, unclosable, options, firstDates)) {
-            for (int i = 0; i < Importer.BATCH_LINES && !firstDates.dependsOnOrder(); i++) {
+            for (int i = 0; i < BatchLimits.LINES && !firstDates.dependsOnOrder(); i++) {
                 EventLine first = parseNext(file);
                 if (first != null) {
                     if (first.isExported()) {

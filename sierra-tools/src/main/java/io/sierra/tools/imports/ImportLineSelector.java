@@ -105,7 +105,7 @@ final class ImportLineSelector {
             } catch (BadLineException _) {
                 // The import itself reports the line.
             }
-            if (!Importer.hasCapacity(items, bytes)) {
+            if (!BatchLimits.hasCapacity(items, bytes)) {
                 handler.accept(items);
                 items.clear();
                 log.update(file.location().lineNumber(), file);
@@ -122,11 +122,11 @@ final class ImportLineSelector {
         if (checkpoints.collect(file.location(), event)) {
             return null;
         }
-        if (ErasureImporter.isExpiryTombstone(event)) {
+        if (TombstoneLines.isExpiry(event)) {
             skippedExpiries++;
             return null;
         }
-        if (ErasureImporter.isErasureTombstone(event)) {
+        if (TombstoneLines.isErasure(event)) {
             return selectsErasuresAndDeadlines ? event : null;
         }
         if (ServerStateCheck.isRecord(event)) {

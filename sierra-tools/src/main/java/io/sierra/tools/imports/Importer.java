@@ -17,12 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, preserving their order within each stream. */
 public final class Importer implements AutoCloseable {
-    /** Enough lines for the server to share syncs between appends. */
-    public static final int BATCH_LINES = 500;
-
-    /** Bounds the memory of a batch with large events. */
-    static final int BATCH_BYTES = 8 << 20;
-
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final ImportProgressReporter log;
@@ -92,11 +86,6 @@ public final class Importer implements AutoCloseable {
         this.serverState = new ServerStateCheck(options.serverState());
         this.appender =
                 new EventAppender(job, guard, reimports, snapshots::onStored, this::onRejected);
-    }
-
-    /** Returns true if a batch with these lines and bytes can take another line. */
-    static boolean hasCapacity(List<ImportBatch.Item> items, long bytes) {
-        return items.size() < BATCH_LINES && bytes < BATCH_BYTES;
     }
 
     /**
@@ -299,7 +288,9 @@ public final class Importer implements AutoCloseable {
     private boolean fill(List<ImportBatch.Item> items, ImportFileReader file) throws IOException {
         batchBytes = 0;
         boolean continues = true;
-        while (continues && items.size() < appender.batchLines() && batchBytes < BATCH_BYTES) {
+        while (continues
+                && items.size() < appender.batchLines()
+                && batchBytes < BatchLimits.BYTES) {
             switch (file.next()) {
                 case RecordReadResult.Line line -> continues = addLine(line.text(), items, file);
                 case RecordReadResult.BadLine bad ->

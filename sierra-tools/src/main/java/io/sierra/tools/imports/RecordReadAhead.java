@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordReadAhead implements AutoCloseable {
     /** Limits a chunk, and the lines that the source should parse. */
     static final long MAX_BYTES =
-            Math.min(Importer.BATCH_BYTES, HeapBudgetPlan.CURRENT.heapBytes() / 64);
+            Math.min(BatchLimits.BYTES, HeapBudgetPlan.CURRENT.heapBytes() / 64);
 
     private static final int MAX_RECORDS =
             Math.clamp(HeapBudgetPlan.CURRENT.heapBytes() >> 18, 250, 2_000);

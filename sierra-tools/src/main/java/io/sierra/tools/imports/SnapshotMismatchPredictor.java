@@ -98,9 +98,9 @@ final class SnapshotMismatchPredictor {
     Forecast forecast(ImportTombstoneIndex tombstones, ReconnectingClient link) throws IOException {
         List<StreamRef> all = List.copyOf(newest.keySet());
         Forecast result = new Forecast(new HashSet<>(), new HashSet<>());
-        for (int start = 0; start < all.size(); start += Importer.BATCH_LINES) {
+        for (int start = 0; start < all.size(); start += BatchLimits.LINES) {
             List<StreamRef> part =
-                    all.subList(start, Math.min(all.size(), start + Importer.BATCH_LINES));
+                    all.subList(start, Math.min(all.size(), start + BatchLimits.LINES));
             for (var entry : StreamBounds.of(part, link).entrySet()) {
                 StreamRef stream = entry.getKey();
                 Snapshot snapshot = Objects.requireNonNull(newest.get(stream));

@@ -102,7 +102,7 @@ final class StoreComparisonCheck {
         Iterable<List<StreamRef>> batches =
                 trims.keySet().stream()
                                 .filter(stream -> slice.contains(stream.hash()))
-                                .gather(Gatherers.windowFixed(Importer.BATCH_LINES))
+                                .gather(Gatherers.windowFixed(BatchLimits.LINES))
                         ::iterator;
         for (List<StreamRef> batch : batches) {
             for (var entry : StreamBounds.of(batch, job.link()).entrySet()) {

@@ -1,0 +1,19 @@
+package io.sierra.tools.imports;
+
+import java.util.List;
+
+/** The size of the batches in which an import sends lines to the server. */
+public final class BatchLimits {
+    /** Enough lines for the server to share syncs between appends. */
+    public static final int LINES = 500;
+
+    /** Bounds the memory of a batch with large events. */
+    static final int BYTES = 8 << 20;
+
+    private BatchLimits() {}
+
+    /** Returns true if a batch with these lines and bytes can take another line. */
+    static boolean hasCapacity(List<?> items, long bytes) {
+        return items.size() < LINES && bytes < BYTES;
+    }
+}
