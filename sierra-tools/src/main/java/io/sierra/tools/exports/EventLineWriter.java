@@ -81,20 +81,23 @@ public final class EventLineWriter implements AutoCloseable {
 
     /** Returns the action that writes an event. A small event is encoded immediately. */
     ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
-        if (generator.getOutputTarget() instanceof OutputStream out
-                && encodeIfSmall(reply) instanceof byte[] bytes) {
-            return () -> {
-                generator.flush();
-                out.write(bytes);
-            };
+        if (generator.getOutputTarget() instanceof OutputStream out) {
+            byte[] bytes = encodeIfSmall(reply);
+            if (bytes != null) {
+                return () -> {
+                    generator.flush();
+                    out.write(bytes);
+                };
+            }
         }
         Event event = Event.of(reply);
         return () -> write(event);
     }
 
     private byte @Nullable [] encodeIfSmall(RespValue.Dictionary reply) throws IOException {
-        if (plainLines.encode(reply) instanceof byte[] bytes) {
-            return bytes;
+        byte[] plain = plainLines.encode(reply);
+        if (plain != null) {
+            return plain;
         }
         if (reply.bytes("payload").length + reply.bytes("metadata").length > MAX_PREPARED_BYTES) {
             return null;
