@@ -121,7 +121,8 @@ final class DeadlineTransferTest {
 
         Path file = export();
 
-        assertThat(importFrom(file, "--ignore-versions")).contains("imported 107 deadlines");
+        assertThat(importFrom(file, "--ignore-versions", "--renumber"))
+                .contains("imported 107 deadlines");
         assertThat(pending(target, fields)).hasSize(107).isEqualTo(pending(source, fields));
         assertThat(source.importFrom(file).exitCode()).isZero();
         assertThat(pending(source, fields)).isEqualTo(pending(target, fields));
