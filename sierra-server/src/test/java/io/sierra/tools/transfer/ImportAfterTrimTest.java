@@ -259,6 +259,17 @@ final class ImportAfterTrimTest {
     }
 
     @Test
+    void deadlineThatATrimmedEventCanceled_isNamed() throws IOException {
+        appendToSource("a");
+        source.call("ELATER", "+1h", "s", "Due");
+        succeeds(target.importFrom(export()));
+        appendToSource("b");
+        source.call("ETRIM", "s", "KEEP", 0);
+
+        assertThat(target.importFrom(export(), "--renumber").err()).contains("  ELATER NEVER s");
+    }
+
+    @Test
     void streamWithoutEvents_keepsTheStateOfItsSnapshot() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);

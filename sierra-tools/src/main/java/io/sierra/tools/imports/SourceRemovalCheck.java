@@ -35,8 +35,10 @@ final class SourceRemovalCheck {
     /** Takes the comparison of a slice of the streams. */
     void check(Slice slice, StreamComparison comparison) throws IOException {
         isSecondCopy |= comparison.matches().stream().anyMatch(StreamMatch::hasStoredExportedLine);
-        if (isSecondCopy) {
+        if (isSecondCopy || !job.prescan().trims().byStream().isEmpty()) {
             findCanceledDeadlines(slice, comparison);
+        }
+        if (isSecondCopy) {
             for (SourceTrims.PrefixTrim trim : job.prescan().trims().byPrefix()) {
                 if (hasExpiredEvents(trim, slice, comparison)) {
                     expiredPrefixes.add(trim.prefix() + "*");
@@ -128,7 +130,7 @@ final class SourceRemovalCheck {
                 long version = deadline.number("stream_version");
                 boolean isCanceled =
                         match == null
-                                ? version < 0
+                                ? hasNoEventsInSource(stream, version)
                                 : match.hasStoredExportedLine()
                                         && match.lastStored() == version
                                         && !match.hasNewLines();
@@ -139,6 +141,16 @@ final class SourceRemovalCheck {
                 }
             }
         }
+    }
+
+    /**
+     * Returns true if the file lacks a stream because it never had events, or has lost them all.
+     */
+    private boolean hasNoEventsInSource(StreamRef stream, long lastVersionHere) {
+        SourceTrims.Trim trim = job.prescan().trims().byStream().get(stream);
+        return trim == null
+                ? isSecondCopy && lastVersionHere < 0
+                : trim.lastVersion() >= lastVersionHere;
     }
 
     private StreamRef streamOf(RespValue.Dictionary entry) throws IOException {
