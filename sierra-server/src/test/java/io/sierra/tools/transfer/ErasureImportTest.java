@@ -4,12 +4,15 @@ import static io.sierra.tools.transfer.TransferServerFixture.START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,11 +158,83 @@ final class ErasureImportTest {
         assertThat(run.exitCode()).isOne();
         assertThat(target.payloads("proven")).containsExactly("p");
         assertThat(target.payloads("s")).containsExactly("a", "b");
-        String command = run.err().replaceAll("(?s).*: (EERASE [^\r\n]*).*", "$1");
-        target.call((Object[]) command.split(" "));
+        eraseAsAdvised(run, "a");
         succeeds(target.importFrom(file, "--erase", "--keep-deleted"));
         assertThat(target.payloads("proven")).containsExactly("");
         assertThat(target.payloads("s")).containsExactly("", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void renumberedCopy_withoutProof_listsTheMeantEvents(boolean isTrimmed) throws IOException {
+        append(source, "a", "b", "c", "d", "e");
+        source.call("ETRIM", "s", "BEFORE", 1);
+        copy("--renumber");
+        source.call("EERASE", "s", 3, 3);
+        if (isTrimmed) {
+            source.call("ETRIM", "s", "KEEP", 0);
+        }
+        Path file = erasures(isTrimmed ? Format.TOMBSTONES : Format.WITHOUT_IDS);
+
+        eraseAsAdvised(target.importFrom(file, "--erase"), "d");
+
+        succeeds(target.importFrom(file, "--erase", "--keep-deleted"));
+        assertThat(target.payloads("s")).containsExactly("b", "c", "", "e");
+    }
+
+    @Test
+    void newerEventsInTheRange_stayEvenIfTheirSuccessorMatches() throws IOException {
+        append(source, "lost");
+        source.call("EERASE", "s", 0, 0);
+        Path file = erasures(Format.TOMBSTONES);
+        source.awaitNextMillisecond();
+        append(target, "x");
+        String successor = target.call("EAPPEND", "s", "Added", "y").get("event_id").text();
+        String ids = "\"event_ids\":{\"1\":\"%s\"}".formatted(successor);
+        Files.writeString(file, Files.readString(file).replaceAll("\"event_ids\":.*?}", ids));
+        assertThat(file).content().contains(successor);
+
+        succeeds(target.importFrom(file, "--erase"));
+
+        assertThat(target.payloads("s")).containsExactly("x", "y");
+    }
+
+    @Test
+    void erasedNewestCheckpoint_isRejectedBeforeAnyErasure() throws IOException {
+        append(source, "a");
+        SecondCopyStateTest.catchUp(source);
+        restoreTarget();
+        long newest = source.call("ESVER", "$group-g").number();
+        append(source, "b");
+        SecondCopyStateTest.catchUp(source);
+        assertThat(source.call("EERASE", "$group-g", 0, newest).isError()).isFalse();
+        source.call("EERASE", "s", 0, 0);
+        Path file = erasures(Format.TOMBSTONES);
+
+        CommandLineResult run = target.importFrom(file, "--erase");
+
+        assertThat(run.err()).contains("$group-g", "newest checkpoint", "nothing was imported");
+        assertThat(target.payloads("s")).containsExactly("a");
+        succeeds(target.importFrom(file, "--erase", "--keep-deleted"));
+        assertThat(target.payloads("s")).containsExactly("");
+    }
+
+    @Test
+    void tombstoneOfAnotherStore_appliesToAStreamWithErasedLines() throws IOException {
+        append(source, "a", "b", "c");
+        source.call("EERASE", "s", 0, 0);
+        List<String> lines = new ArrayList<>(Files.readAllLines(export()));
+        target.append("other", "x", START_MILLIS);
+        copy();
+        target.call("EERASE", "s", 1, 1);
+        Path file = target.exportTo(directory.resolve("both.jsonl"), "--name=StreamErased");
+        lines.addAll(Files.readAllLines(file));
+
+        try (var empty = new TransferServerFixture(directory.resolve("empty"), false)) {
+            succeeds(empty.importFrom(Files.write(file, lines)));
+
+            assertThat(empty.payloads("s")).containsExactly("", "", "c");
+        }
     }
 
     @Test
@@ -254,6 +329,19 @@ final class ErasureImportTest {
         succeeds(target.importFrom(Files.write(directory.resolve("both.jsonl"), lines)));
 
         assertThat(target.payloads("s")).containsExactly("", "b");
+    }
+
+    /** Reads the suspects with the printed command, and erases the one with this payload. */
+    private void eraseAsAdvised(CommandLineResult run, String payload) throws IOException {
+        assertThat(run.exitCode()).isOne();
+        Matcher advice = Pattern.compile("read with (.*); erase with (.*)").matcher(run.err());
+        assertThat(advice.find()).as(run.err()).isTrue();
+        for (RespReply event : target.call((Object[]) advice.group(1).split(" ", -1)).events()) {
+            if (event.get("payload").text().equals(payload)) {
+                String version = Long.toString(event.get("stream_version").number());
+                target.call((Object[]) advice.group(2).replace("VERSION", version).split(" ", -1));
+            }
+        }
     }
 
     private static void append(TransferServerFixture store, String... payloads) throws IOException {

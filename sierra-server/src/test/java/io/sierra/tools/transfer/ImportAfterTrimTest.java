@@ -423,7 +423,7 @@ final class ImportAfterTrimTest {
         CommandLineResult run = target.importFrom(export("--name=StreamErased"), "--erase");
 
         assertThat(run.exitCode()).isOne();
-        assertThat(run.err()).contains("EERASE s 0 0").doesNotContain("EERASE s 1", "EERASE s 0 1");
+        assertThat(run.err()).contains("ESCAN s 0 0").doesNotContain("ESCAN s 1", "ESCAN s 0 1");
         assertThat(target.payloads("s")).containsExactly("a", "newer");
     }
 

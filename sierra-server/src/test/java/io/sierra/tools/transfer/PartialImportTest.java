@@ -145,7 +145,7 @@ final class PartialImportTest {
     void erasure_isRejectedUnlessAStoredLineConfirmsTheVersions() throws IOException {
         load(events("0a 1b 2c"));
 
-        assertThat(reject(erasure(1), "--erase")).contains("EERASE s 1 1");
+        assertThat(reject(erasure(1), "--erase")).contains("ESCAN s 0 2", "EERASE s VERSION");
         assertThat(load(events("2c") + erasure(0), "--erase")).isEmpty();
         assertThat(server.payloads(STREAM)).containsExactly("", "b", "c");
     }

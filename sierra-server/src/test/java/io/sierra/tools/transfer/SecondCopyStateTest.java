@@ -9,7 +9,9 @@ import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +121,58 @@ final class SecondCopyStateTest {
     }
 
     @Test
+    void recoveredEvents_reachAGroupThatHasRunInTheTarget() throws IOException {
+        source.append("s", "a", START_MILLIS);
+        catchUp(source);
+        target.append("s", "own", START_MILLIS);
+        catchUp(target);
+
+        copy("--ignore-versions");
+
+        assertThat(catchUp(target)).isOne();
+    }
+
+    @Test
+    void deadlineThatAnErasureWouldCancel_isRejected() throws IOException {
+        source.append("s", "a", START_MILLIS);
+        copy();
+        source.call("EERASE", "s", 0, 0);
+        source.call("ELATER", "+1h", "s", "Due");
+        copy("--keep-deleted");
+
+        assertThat(rejection("--erase")).contains("cancels the deadline", "--skip-bad");
+        assertThat(deadlines(target)).hasSize(1);
+
+        copy("--erase", "--skip-bad");
+        assertThat(target.payloads("s")).containsExactly("");
+    }
+
+    @Test
+    void erasedEvent_isFoundAlthoughAnotherStreamHasItsId() throws IOException {
+        Map<Long, String> streamsByPartition = new HashMap<>();
+        for (String stream : List.of("a", "b", "c", "d", "e", "f")) {
+            RespReply reply = source.call("EAPPEND", stream, "Added", "kept");
+            streamsByPartition.put(reply.get("partition_id").number(), stream);
+        }
+        assertThat(streamsByPartition).hasSize(2);
+        String id = "5f0c2a52-8f0b-4c57-9d3e-0a6b1c7d2e94";
+        for (String stream : streamsByPartition.values()) {
+            source.call("EAPPEND", stream, "Added", "secret", "EVENT_ID", id);
+        }
+        target.close();
+        target = new TransferServerFixture(directory.resolve("same"), false, /* partitions= */ 2);
+        copy();
+
+        for (String stream : streamsByPartition.values()) {
+            source.call("EERASE", stream, 1, 1);
+            CommandLineResult run = target.importFrom(export("--stream=" + stream), "--erase");
+
+            assertThat(run.exitCode()).as(run.err()).isZero();
+            assertThat(target.payloads(stream)).containsExactly("kept", "");
+        }
+    }
+
+    @Test
     void deletedGroup_isReportedWithItsCommand() throws IOException {
         source.append("s", "a", START_MILLIS);
         catchUp(source);
@@ -162,7 +216,7 @@ final class SecondCopyStateTest {
     }
 
     /** Lets the group acknowledge all events and leave, and returns the number of events. */
-    private static int catchUp(TransferServerFixture store) throws IOException {
+    static int catchUp(TransferServerFixture store) throws IOException {
         int events = 0;
         RespReply page = store.call("EFEED", "GROUP", "g", "w");
         while (!page.events().isEmpty()) {

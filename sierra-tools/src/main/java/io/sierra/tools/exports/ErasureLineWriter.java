@@ -28,6 +28,9 @@ public final class ErasureLineWriter {
     private final Map<Long, UUID> ids = new LinkedHashMap<>();
     private boolean isComplete;
 
+    /** After a data loss, new events can take the range. Its successor then proves nothing. */
+    private boolean isReused;
+
     private ErasureLineWriter(
             EventLineWriter writer, EventLineWriter.Event tombstone, Tombstone range) {
         this.writer = writer;
@@ -61,8 +64,8 @@ public final class ErasureLineWriter {
             return;
         }
         isComplete = version > range.lastVersion();
-        // After a data loss, a new event can have a version in the range.
-        if (isErased || isComplete) {
+        isReused |= !isComplete && !isErased;
+        if (isComplete ? !isReused : isErased) {
             if (ids.size() == IDS_PER_LINE) {
                 writeLine();
             }

@@ -3,6 +3,7 @@ package io.sierra.tools.imports;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.Deadline;
 import io.sierra.server.text.ControlCharacters;
+import io.sierra.storage.erase.Tombstone;
 import io.sierra.tools.format.EventLine;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamBounds;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Before anything is stored, finds the deadlines of a file that the target store has never had and
@@ -26,12 +28,18 @@ final class DeadlineCheck {
 
     private record Problem(ImportFileReader.Location location, String reason) {}
 
+    /** A deadline that the store has had, and the version of the event that it follows. */
+    private record Known(ImportFileReader.Location location, long version) {}
+
     private final ImportJob job;
     private final ReconnectingClient link;
     private final DeadlineImporter importer;
 
     /** By stream. A later line of the stream cancels or replaces the deadline, and its problem. */
     private final Map<StreamRef, Problem> problems = new HashMap<>();
+
+    /** By stream, the deadlines that {@code --erase} may cancel although the source has them. */
+    private final Map<StreamRef, Known> endangered = new HashMap<>();
 
     DeadlineCheck(ImportJob job, DeadlineImporter importer) {
         this.job = job;
@@ -42,9 +50,13 @@ final class DeadlineCheck {
     void compare(List<ImportBatch.Item> batch) throws IOException {
         Map<StreamRef, ImportBatch.Item> deadlines = new HashMap<>();
         for (ImportBatch.Item item : batch) {
-            if (item.event().isDeadline() || !deadlines.isEmpty() || !problems.isEmpty()) {
+            if (item.event().isDeadline()
+                    || !deadlines.isEmpty()
+                    || !problems.isEmpty()
+                    || !endangered.isEmpty()) {
                 StreamRef stream = item.event().streamRef();
                 problems.remove(stream);
+                endangered.remove(stream);
                 deadlines.compute(stream, (_, _) -> item.event().isDeadline() ? item : null);
             }
         }
@@ -55,6 +67,7 @@ final class DeadlineCheck {
         for (ImportBatch.Item item : importer.unknownAmong(List.copyOf(deadlines.values()))) {
             EventLine line = item.event();
             StreamRef stream = line.streamRef();
+            deadlines.remove(stream);
             StreamBounds versions = Objects.requireNonNull(bounds.get(stream));
             if (importer.fits(item, lastEvents.get(stream), versions)) {
                 settable.add(item);
@@ -64,8 +77,31 @@ final class DeadlineCheck {
                 problems.put(stream, new Problem(item.location(), DeadlineImporter.MISPLACED));
             }
         }
+        if (job.options().erases()) {
+            for (ImportBatch.Item known : deadlines.values()) {
+                addIfEndangered(known, lastEvents.get(known.event().streamRef()));
+            }
+        }
         if (!job.options().appendsOlder()) {
             findForgotten(settable);
+        }
+    }
+
+    /** Erasing the last event cancels a deadline, and the server takes its id only once. */
+    private void addIfEndangered(ImportBatch.Item item, RespValue.@Nullable Dictionary last)
+            throws IOException {
+        EventLine line = item.event();
+        ImportTombstoneIndex tombstones = job.prescan().tombstones();
+        boolean followsErasure =
+                tombstones.endsErasedBefore(item.location(), line)
+                        || (tombstones.erasesFrom(line.streamRef())
+                                && !tombstones.erasesAfter(item.location(), line));
+        if (followsErasure
+                && last != null
+                && !last.text("event_name").equals(Tombstone.ERASED_NAME)
+                && UUID.fromString(last.text("event_id")).equals(line.afterEventId())) {
+            endangered.put(
+                    line.streamRef(), new Known(item.location(), last.number("stream_version")));
         }
     }
 
@@ -105,7 +141,17 @@ final class DeadlineCheck {
     }
 
     /** Returns a message for each reason not to import the file. Call after the last line. */
-    List<String> refusals() {
+    List<String> refusals(ErasureImporter erasures) {
+        endangered.forEach((stream, known) -> {
+            if (erasures.erases(stream, known.version())) {
+                problems.put(
+                        stream,
+                        new Problem(
+                                known.location(),
+                                "erasing the stream's last event cancels the deadline in this"
+                                        + " store, and its id cannot be used again"));
+            }
+        });
         if (job.options().skipsBad()) {
             problems.values().forEach(problem -> importer.reject(problem.location, problem.reason));
             return List.of();

@@ -31,7 +31,9 @@ final class ErasureCommands {
     private final ReconnectingClient link;
     private final PartitionKeyRule keyRule;
     private final Map<StreamRef, List<Range>> ranges = new HashMap<>();
-    private final Map<StreamRef, List<Suspects>> suspects = new HashMap<>();
+
+    /** For each range of suspects, a line with the commands to read and to erase them. */
+    private final Map<StreamRef, List<String>> suspects = new HashMap<>();
 
     /** The consumers whose newest checkpoint is to be erased, which the server never does. */
     private final List<StreamRef> currentCheckpoints = new ArrayList<>();
@@ -58,7 +60,7 @@ final class ErasureCommands {
             }
         }
         if (!CheckpointStreamNaming.contains(stream.name())) {
-            put(stream, proven, found);
+            put(stream, proven, describe(stream, found));
             return;
         }
         // An import translates checkpoints, so a copy has only others than the erased ones.
@@ -68,7 +70,7 @@ final class ErasureCommands {
         }
     }
 
-    private void put(StreamRef stream, List<Range> proven, List<Suspects> found) {
+    private void put(StreamRef stream, List<Range> proven, List<String> found) {
         if (!proven.isEmpty()) {
             ranges.computeIfAbsent(stream, _ -> new ArrayList<>()).addAll(proven);
         }
@@ -102,14 +104,26 @@ final class ErasureCommands {
             return;
         }
         long last = Math.max(0, bounds.last());
-        List<Range> end = List.of(new Range(last, last));
+        Range end = new Range(last, last);
+        Range record = new Range(lastRecord, lastRecord);
         put(
                 owner,
-                plan.readable().contains(lastRecord) ? end : List.of(),
+                plan.readable().contains(lastRecord) ? List.of(end) : List.of(),
                 found.stream()
                         .filter(next -> next.versions().getLast().contains(lastRecord))
-                        .map(next -> new Suspects(next.erasure(), end))
+                        .map(next ->
+                                describe(next.erasure(), records, record, commandOf(owner, end)))
                         .toList());
+    }
+
+    /** Returns true if a command erases this event. */
+    boolean erases(StreamRef stream, long version) {
+        return ranges.getOrDefault(stream, List.of()).stream()
+                .anyMatch(range -> range.contains(version));
+    }
+
+    List<StreamRef> currentCheckpoints() {
+        return currentCheckpoints;
     }
 
     /** Returns the streams that have erased events with contents. */
@@ -117,53 +131,53 @@ final class ErasureCommands {
         return ranges.keySet();
     }
 
-    /** Lists the command for each range of suspects, one per line; empty if there are none. */
+    /** Lists the commands for each range of suspects, one per line; empty if there are none. */
     String describeSuspects() {
         Set<String> lines = new TreeSet<>();
         suspects.forEach((stream, found) -> {
             // Every erasure includes all snapshots of its stream.
             if (!StreamRef.isSnapshotStream(stream.name()) || !ranges.containsKey(stream.base())) {
-                found.forEach(next -> lines.addAll(describe(stream, next)));
+                lines.addAll(found);
             }
         });
         return lines.stream().map("%n  %s"::formatted).collect(Collectors.joining());
     }
 
-    /**
-     * Suggests the versions of the tombstone if the stream has them, and otherwise all suspects.
-     */
-    private List<String> describe(StreamRef stream, Suspects found) {
-        ErasureLine erasure = found.erasure();
-        long first = erasure.coversLostEvents() ? erasure.lostFrom() : erasure.versions().first();
-        long last = erasure.coversLostEvents() ? Long.MAX_VALUE : erasure.versions().last();
-        List<Range> same =
-                found.versions().stream()
-                        .map(range ->
-                                new Range(
-                                        Math.max(first, range.first()),
-                                        Math.min(last, range.last())))
-                        .filter(range -> range.first() <= range.last())
-                        .toList();
-        return (same.isEmpty() ? found.versions() : same)
-                .stream()
-                        .map(range ->
-                                "%s, for the source's versions %d to %s: %s"
-                                        .formatted(
-                                                erasure.location(),
-                                                first,
-                                                erasure.coversLostEvents() ? "+" : last,
-                                                RedisCliCommand.of(commandOf(stream, range))))
-                        .toList();
+    /** The command to erase has no versions, so that nobody runs it for unchecked events. */
+    private List<String> describe(StreamRef stream, List<Suspects> found) {
+        List<Object> template = withKey(stream).command("EERASE", "VERSION", "VERSION");
+        List<String> lines = new ArrayList<>();
+        for (Suspects next : found) {
+            for (Range range : next.versions()) {
+                lines.add(describe(next.erasure(), stream, range, template));
+            }
+        }
+        return lines;
+    }
+
+    private String describe(
+            ErasureLine erasure, StreamRef stream, Range range, List<Object> eraseCommand) {
+        return "%s, for the source's versions %d to %s: read with %s; erase with %s"
+                .formatted(
+                        erasure.location(),
+                        erasure.versions().first(),
+                        erasure.coversLostEvents() ? "+" : erasure.versions().last(),
+                        RedisCliCommand.of(
+                                withKey(stream).command("ESCAN", range.first(), range.last())),
+                        RedisCliCommand.of(eraseCommand));
+    }
+
+    private List<Object> commandOf(StreamRef stream, Range range) {
+        return withKey(stream).command("EERASE", range.first(), range.last());
     }
 
     /** Passes even a default key, because without it the server considers other keys too. */
-    private List<Object> commandOf(StreamRef stream, Range range) {
-        return new StreamRef(stream.name(), stream.keyBy(keyRule).toUuid())
-                .command("EERASE", range.first(), range.last());
+    private StreamRef withKey(StreamRef stream) {
+        return new StreamRef(stream.name(), stream.keyBy(keyRule).toUuid());
     }
 
-    /** Runs all commands, and then throws if any erased event remains readable. */
-    void run(boolean keepsCheckpoints) throws IOException {
+    /** Runs all commands, and then throws if any has failed. */
+    void run() throws IOException {
         List<StreamRef> streams = new ArrayList<>(ranges.keySet());
         // Snapshots come first, because they prevent the erasure of a part of a trimmed stream.
         streams.sort(
@@ -183,12 +197,6 @@ final class ErasureCommands {
                                             ControlCharacters.escape(error.message())));
                 }
             }
-        }
-        if (!keepsCheckpoints) {
-            currentCheckpoints.forEach(stream ->
-                    failures.append(
-                            "%n  %s: a consumer's newest checkpoint cannot be erased; let the consumer store another, or add --keep-deleted"
-                                    .formatted(ControlCharacters.escape(stream.name()))));
         }
         if (!failures.isEmpty()) {
             throw new CommandFailedException(

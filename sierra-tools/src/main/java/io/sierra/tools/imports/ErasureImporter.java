@@ -17,7 +17,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Repeats the erasures of an import file in the target store. It first compares the whole file with
@@ -77,8 +79,15 @@ final class ErasureImporter {
         erasures.removeIf(erasure -> !plans.containsKey(erasure.stream()));
         erasures.forEach(erasure -> planOf(erasure.stream()).add(erasure));
         events.removeIf(event -> !plans.containsKey(event.stream()));
+        Map<StreamRef, List<SourceEvent>> shadowed = new HashMap<>();
         for (int start = 0; start < events.size(); start += LOOKUPS_PER_REQUEST) {
-            lookUp(events.subList(start, Math.min(events.size(), start + LOOKUPS_PER_REQUEST)));
+            int end = Math.min(events.size(), start + LOOKUPS_PER_REQUEST);
+            for (SourceEvent event : lookUp(events.subList(start, end))) {
+                shadowed.computeIfAbsent(event.stream(), _ -> new ArrayList<>()).add(event);
+            }
+        }
+        for (Map.Entry<StreamRef, List<SourceEvent>> stream : shadowed.entrySet()) {
+            search(planOf(stream.getKey()), stream.getValue());
         }
     }
 
@@ -128,7 +137,9 @@ final class ErasureImporter {
         return Objects.requireNonNull(plans.get(stream));
     }
 
-    private void lookUp(List<SourceEvent> events) throws IOException {
+    /** Returns the events whose id {@code EGET} finds in another stream, which says nothing. */
+    private List<SourceEvent> lookUp(List<SourceEvent> events) throws IOException {
+        List<SourceEvent> shadowed = new ArrayList<>();
         List<List<Object>> reads =
                 events.stream().map(event -> List.<Object>of("EGET", event.id())).toList();
         Iterator<RespValue> replies = link.callAll(reads).iterator();
@@ -142,7 +153,18 @@ final class ErasureImporter {
                             .equals(stream.keyBy(job.keyRule()).toString())) {
                 plan.identify(
                         event.version(), event.isErased(), StreamErasurePlan.Event.of(stored));
-            } // Otherwise another partition has the same id, which identifies nothing.
+            } else {
+                shadowed.add(event);
+            }
+        }
+        return shadowed;
+    }
+
+    private void search(StreamErasurePlan plan, List<SourceEvent> events) throws IOException {
+        Set<UUID> ids = events.stream().map(SourceEvent::id).collect(Collectors.toSet());
+        Map<UUID, StreamErasurePlan.Event> found = plan.find(ids, link);
+        for (SourceEvent event : events) {
+            plan.identify(event.version(), event.isErased(), found.get(event.id()));
         }
     }
 
@@ -181,10 +203,15 @@ final class ErasureImporter {
                     "the source of the file has erased events of these streams, but this store still has their contents:%s%nTo erase them permanently, add --erase. To keep them, add --keep-deleted"
                             .formatted(StreamRef.list(commands.streams())));
         }
+        if (!options.keepsDeleted() && !commands.currentCheckpoints().isEmpty()) {
+            refusals.add(
+                    "the source has erased the newest checkpoint that these consumers have in this store, and a newest checkpoint cannot be erased:%s%nLet the consumers store another checkpoint, or add --keep-deleted"
+                            .formatted(StreamRef.list(commands.currentCheckpoints())));
+        }
         String suspects = commands.describeSuspects();
         if (!suspects.isEmpty() && !options.keepsDeleted()) {
             refusals.add(
-                    "the file cannot prove whether its erasures mean the following events. It lacks the ids of events that the source had trimmed or lost, and of all events in an export of tombstones before 0.11.0:%s%nRead the events with ESCAN, and run the command only for those that the erasure meant. Then repeat the import with --keep-deleted, which keeps the others"
+                    "the file cannot prove whether its erasures mean the following events. It lacks the ids of events that the source had trimmed or lost, and of all events in an export of tombstones before 0.11.0:%s%nThis store may number the events differently than the source. Read them, and erase only those that the erasure meant, each with its version in this store. Then repeat the import with --keep-deleted, which keeps the others"
                             .formatted(suspects));
         } else if (!suspects.isEmpty()) {
             job.log()
@@ -195,12 +222,17 @@ final class ErasureImporter {
         return refusals;
     }
 
+    /** Returns true if the file shows this readable event as erased. Call after the refusals. */
+    boolean erases(StreamRef stream, long version) {
+        return commands.erases(stream, version);
+    }
+
     /** Erases the events if the user has asked for it, and returns their number. */
     long apply() throws IOException {
         if (!job.options().erases()) {
             return 0;
         }
-        commands.run(job.options().keepsDeleted());
+        commands.run();
         return erasedEvents;
     }
 }

@@ -54,7 +54,10 @@ final class ExistingConsumerCheck {
                         + " and repeat the import:"
                             + listed(deletions));
         }
-        if (!running.isEmpty() && job.options().unfinished() == null) {
+        // --ignore-versions recovers lost events, which consumers must be able to receive again.
+        if (!running.isEmpty()
+                && job.options().unfinished() == null
+                && !job.options().ignoresVersions()) {
             try (ImportFileReader file = job.input().open()) {
                 job.newSelector(_ -> {}).forEachBatch(file, job.log(), this::compare);
             }

@@ -122,14 +122,12 @@ final class ImportTombstoneIndex {
                                 line.timestampMillis(),
                                 TombstonePayload.asRequested(part, line.payload()));
                 byStream.computeIfAbsent(ref, _ -> new ArrayList<>()).add(tombstone);
-                if (!lastPlaceholders.containsKey(ref)) { // otherwise the placeholders have the ids
-                    TombstoneEventIds.read(line.metadata())
-                            .forEach((version, id) -> {
-                                if (tombstone.coversVersion(version)) {
-                                    erasedIds.add(hashOf(ref.hash(), id));
-                                }
-                            });
-                }
+                TombstoneEventIds.read(line.metadata())
+                        .forEach((version, id) -> {
+                            if (tombstone.coversVersion(version)) {
+                                erasedIds.add(hashOf(ref.hash(), id));
+                            }
+                        });
             } catch (IOException | BadLineException | IllegalArgumentException _) {
                 // The tombstone names no stream that is imported.
             }

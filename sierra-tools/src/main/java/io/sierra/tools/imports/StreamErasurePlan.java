@@ -7,9 +7,11 @@ import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -119,17 +121,34 @@ final class StreamErasurePlan {
         for (ErasureLine erasure : erasures) {
             VersionSet versions = new VersionSet();
             if (unproven.contains(erasure)) {
-                addSuspects(erasure, 0, lastUnidentified(erasure), versions, link);
+                long last = lastUnidentified(erasure);
+                Range range =
+                        hasSameVersions()
+                                ? new Range(erasure.versions().first(), last)
+                                : new Range(0, successorOf(last));
+                addSuspects(erasure, range, versions, link);
             }
             if (includesLost && erasure.coversLostEvents()) {
                 long first = isRenumbered ? 0 : erasure.lostFrom();
-                addSuspects(erasure, first, erasure.versions().last(), versions, link);
+                Range range = new Range(first, successorOf(erasure.versions().last()));
+                addSuspects(erasure, range, versions, link);
             }
             if (!versions.isEmpty()) {
                 suspects.add(new Suspects(erasure, versions.ranges()));
             }
         }
         return suspects;
+    }
+
+    /** Returns true if an id proves that both stores number the stream alike. */
+    private boolean hasSameVersions() {
+        return !isRenumbered && !runStarts.isEmpty();
+    }
+
+    /** Returns the target version of the next identified event, or the highest possible one. */
+    private long successorOf(long sourceVersion) {
+        Map.Entry<Long, Long> successor = runStarts.higherEntry(sourceVersion);
+        return successor == null ? Long.MAX_VALUE : successor.getValue();
     }
 
     private long lastUnidentified(ErasureLine erasure) {
@@ -151,7 +170,8 @@ final class StreamErasurePlan {
                     range,
                     link,
                     event -> {
-                        if (!identified.contains(event.version())) {
+                        // After a data loss, a newer event can have a version in the range.
+                        if (!identified.contains(event.version()) && !erasure.precedes(event)) {
                             erase(event);
                         }
                     });
@@ -178,16 +198,10 @@ final class StreamErasurePlan {
                 : !unexplained.intersects(range);
     }
 
-    /** Adds the old events from {@code first} up to the successor of a version in the source. */
+    /** Adds the readable events in a range that are not newer than the erasure. */
     private void addSuspects(
-            ErasureLine erasure,
-            long first,
-            long sourceVersion,
-            VersionSet suspects,
-            ReconnectingClient link)
+            ErasureLine erasure, Range range, VersionSet suspects, ReconnectingClient link)
             throws IOException {
-        Map.Entry<Long, Long> successor = runStarts.higherEntry(sourceVersion);
-        Range range = new Range(first, successor == null ? Long.MAX_VALUE : successor.getValue());
         forEachOther(
                 range,
                 link,
@@ -200,8 +214,34 @@ final class StreamErasurePlan {
                 });
     }
 
+    /** Searches the whole stream for the events with these ids. */
+    Map<UUID, Event> find(Set<UUID> ids, ReconnectingClient link) throws IOException {
+        Map<UUID, Event> found = new HashMap<>();
+        forEach(
+                new Range(0, Long.MAX_VALUE),
+                link,
+                event -> {
+                    if (ids.contains(event.id())) {
+                        found.put(event.id(), event);
+                    }
+                });
+        return found;
+    }
+
     /** Visits the target's events in a range, except those that the source has kept. */
     private void forEachOther(Range range, ReconnectingClient link, Consumer<Event> action)
+            throws IOException {
+        forEach(
+                range,
+                link,
+                event -> {
+                    if (!kept.contains(event.version())) {
+                        action.accept(event);
+                    }
+                });
+    }
+
+    private void forEach(Range range, ReconnectingClient link, Consumer<Event> action)
             throws IOException {
         long next = range.first();
         boolean hasMore = true;
@@ -211,9 +251,7 @@ final class StreamErasurePlan {
             for (RespValue.Dictionary reply : StreamRef.eventsOf(page)) {
                 Event event = Event.of(reply);
                 next = event.version() + 1;
-                if (!kept.contains(event.version())) {
-                    action.accept(event);
-                }
+                action.accept(event);
             }
             hasMore = page.asDictionary().get("has_more").equals(new RespValue.Bool(true));
         }

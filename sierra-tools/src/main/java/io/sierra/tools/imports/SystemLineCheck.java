@@ -54,7 +54,7 @@ record SystemLineCheck(
             refusals.addAll(reimports.refusals());
         }
         refusals.addAll(snapshots.expect(dryRun.snapshots()));
-        refusals.addAll(deadlineCheck.refusals());
+        refusals.addAll(deadlineCheck.refusals(erasures));
         return refusals;
     }
 }
