@@ -8,6 +8,7 @@ import io.sierra.tools.format.ExportedStreamGroups;
 import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamBounds;
 import io.sierra.tools.remote.StreamGroupProgress;
+import io.sierra.tools.remote.StreamListing;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,8 +22,6 @@ import java.util.UUID;
  * between would otherwise move a group's position past an entry.
  */
 final class StreamGroupExporter {
-    private static final int PAGE_STREAMS = 1_000;
-
     private final ReconnectingClient link;
     private final ExportPlan plan;
     private final OutputStream out;
@@ -66,23 +65,11 @@ final class StreamGroupExporter {
 
     /** Lists the streams by their system streams, or by themselves if that prefix is empty. */
     private void exportListed(String systemPrefix, String prefix) throws IOException {
-        String after = "";
-        boolean hasMore = true;
-        while (hasMore) {
-            RespValue page =
-                    link.call(
-                            List.of(
-                                    "ESTREAMS",
-                                    "PREFIX",
-                                    systemPrefix + prefix,
-                                    "AFTER",
-                                    after,
-                                    "COUNT",
-                                    PAGE_STREAMS));
+        StreamListing listing = StreamListing.ofStreams(link, systemPrefix + prefix);
+        while (listing.hasMore()) {
             List<String> streams = new ArrayList<>();
-            for (RespValue.Dictionary entry : StreamRef.entriesOf(page, "streams")) {
-                after = entry.text("stream_id");
-                String stream = after.substring(systemPrefix.length());
+            for (RespValue.Dictionary entry : listing.nextPage()) {
+                String stream = entry.text("stream_id").substring(systemPrefix.length());
                 PartitionKey key = ExportPlan.keyIn(entry);
                 // Redis Streams commands reach only the stream with the default key.
                 if (!stream.isEmpty()
@@ -92,7 +79,6 @@ final class StreamGroupExporter {
                 }
             }
             write(streams, /* hadGroups= */ !systemPrefix.isEmpty());
-            hasMore = page.asDictionary().get("has_more").equals(new RespValue.Bool(true));
         }
     }
 

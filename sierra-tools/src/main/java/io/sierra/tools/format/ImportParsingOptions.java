@@ -89,18 +89,6 @@ public final class ImportParsingOptions {
         this.values = values;
     }
 
-    /** Creates options with the default {@link ImportValueOptions}. */
-    public ImportParsingOptions(
-            @Nullable TimestampUnit unit,
-            @Nullable ZoneId zone,
-            Map<String, String> fields,
-            @Nullable Bytea bytea,
-            boolean isTable,
-            boolean isCsv,
-            DateNormalizer dates) {
-        this(unit, zone, fields, bytea, isTable, isCsv, dates, new ImportValueOptions());
-    }
-
     public @Nullable TimestampUnit unit() {
         return unit;
     }

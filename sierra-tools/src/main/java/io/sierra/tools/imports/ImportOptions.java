@@ -126,9 +126,9 @@ public final class ImportOptions {
     @Option(
             names = "--keep-deleted",
             description =
-                    "Keep the events, deadlines and groups that the source store has deleted,"
-                            + " erased or canceled since an earlier import. With --erase, keep the"
-                            + " events that the file cannot prove to be erased.")
+                    "Keep the events, deadlines and consumer groups that the source store has"
+                        + " deleted, erased or canceled since an earlier import. With --erase, keep"
+                        + " the events that the file cannot prove to be erased.")
     private boolean keepsDeleted;
 
     @Mixin private ServerStateOptions serverState = new ServerStateOptions();

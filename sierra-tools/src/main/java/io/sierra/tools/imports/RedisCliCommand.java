@@ -12,6 +12,11 @@ final class RedisCliCommand {
         return words.stream().map(word -> quoted(word.toString())).collect(Collectors.joining(" "));
     }
 
+    /** Formats commands for a message, one per line. */
+    static String list(List<String> commands) {
+        return commands.stream().map("%n  %s"::formatted).collect(Collectors.joining());
+    }
+
     private static String quoted(String word) {
         if (word.matches("[\\w.:{}*~/@$+-]+")) {
             return word;

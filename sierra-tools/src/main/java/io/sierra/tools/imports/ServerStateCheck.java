@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /** Finds the retention policies and Redis Streams groups that an import would leave behind. */
 final class ServerStateCheck {
@@ -50,14 +49,14 @@ final class ServerStateCheck {
                     "the Redis Streams groups of this store differ from those of the exported store. %s Each group then delivers all entries from its oldest unacknowledged one, including later entries that were acknowledged:%s"
                             .formatted(
                                     advice(options.withoutGroups(), "--without-groups"),
-                                    lines(differences.commands())));
+                                    RedisCliCommand.list(differences.commands())));
         }
         if (!differences.afterImport().isEmpty()) {
             warn.accept(
                     "some groups were positioned before their entries were imported, so they will"
                         + " deliver acknowledged entries again. To skip those, run these commands"
                         + " after the import:"
-                            + lines(differences.afterImport()));
+                            + RedisCliCommand.list(differences.afterImport()));
         }
         List<String> changes = policies.compare(link);
         if (!changes.isEmpty()) {
@@ -66,13 +65,9 @@ final class ServerStateCheck {
                     "the retention policies of this store differ from those of the exported store. %s Keep their order, which sets exceptions first:%s"
                             .formatted(
                                     advice(options.withoutPolicies(), "--without-policies"),
-                                    lines(changes)));
+                                    RedisCliCommand.list(changes)));
         }
         return refusals;
-    }
-
-    private static String lines(List<String> commands) {
-        return commands.stream().map("%n  %s"::formatted).collect(Collectors.joining());
     }
 
     private static String advice(boolean isAccepted, String option) {

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.text.ControlCharacters;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.remote.StreamBounds;
+import io.sierra.tools.remote.StreamListing;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Collectors;
 
 /**
  * Finds the events and deadlines that the target store has from an earlier copy, and that the
@@ -64,7 +64,7 @@ final class SourceRemovalCheck {
         }
     }
 
-    /** Returns the position of the first event after a time, from {@code next} up to a limit. */
+    /** Returns the position of the first event after a time, from {@code from} up to a limit. */
     private long firstNewerThan(long millis, StreamRef stream, long from, long limit)
             throws IOException {
         long next = from;
@@ -90,10 +90,10 @@ final class SourceRemovalCheck {
     private boolean hasExpiredEvents(
             SourceTrims.PrefixTrim trim, Slice slice, StreamComparison comparison)
             throws IOException {
-        for (Listing listing = new Listing("ESTREAMS", "streams", trim.prefix());
-                listing.nextPage(); ) {
+        StreamListing listing = StreamListing.ofStreams(job.link(), trim.prefix());
+        while (listing.hasMore()) {
             List<StreamRef> streams = new ArrayList<>();
-            for (RespValue.Dictionary entry : listing.page) {
+            for (RespValue.Dictionary entry : listing.nextPage()) {
                 StreamRef stream = streamOf(entry);
                 if (slice.contains(stream.hash())
                         && StreamRef.hasApplicationEvents(stream.name())
@@ -120,8 +120,9 @@ final class SourceRemovalCheck {
      */
     private void findCanceledDeadlines(Slice slice, StreamComparison comparison)
             throws IOException {
-        for (Listing listing = new Listing("ELATERS", "deadlines", ""); listing.nextPage(); ) {
-            for (RespValue.Dictionary deadline : listing.page) {
+        StreamListing listing = StreamListing.ofDeadlines(job.link(), "");
+        while (listing.hasMore()) {
+            for (RespValue.Dictionary deadline : listing.nextPage()) {
                 StreamRef stream = streamOf(deadline);
                 if (!slice.contains(stream.hash()) || job.prescan().hasDeadlineOf(stream)) {
                     continue;
@@ -173,10 +174,7 @@ final class SourceRemovalCheck {
                         + " them, add --keep-deleted. If this store is a copy of that source, and"
                         + " the file is an export without filters, you can instead remove them with"
                         + " these commands, and repeat the import:"
-                            + commands.stream()
-                                    .sorted()
-                                    .map("%n  %s"::formatted)
-                                    .collect(Collectors.joining()));
+                            + RedisCliCommand.list(commands.stream().sorted().toList()));
         }
         if (!expiredPrefixes.isEmpty()) {
             refusals.add(
@@ -189,32 +187,5 @@ final class SourceRemovalCheck {
                             + " Otherwise import the file into an empty store");
         }
         return refusals;
-    }
-
-    /** Pages through a list that the server sorts by stream id. */
-    private final class Listing {
-        private final String command;
-        private final String field;
-        private final String prefix;
-        private String after = "";
-        private boolean hasMore = true;
-        private List<RespValue.Dictionary> page = List.of();
-
-        Listing(String command, String field, String prefix) {
-            this.command = command;
-            this.field = field;
-            this.prefix = prefix;
-        }
-
-        boolean nextPage() throws IOException {
-            if (!hasMore) {
-                return false;
-            }
-            RespValue reply = job.link().call(List.of(command, "PREFIX", prefix, "AFTER", after));
-            page = StreamRef.entriesOf(reply, field);
-            after = page.isEmpty() ? after : page.getLast().text("stream_id");
-            hasMore = reply.asDictionary().get("has_more").equals(new RespValue.Bool(true));
-            return true;
-        }
     }
 }

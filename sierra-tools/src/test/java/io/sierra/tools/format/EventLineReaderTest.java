@@ -270,7 +270,14 @@ final class EventLineReaderTest {
 
     private static ImportParsingOptions syntax(@Nullable TimestampUnit unit) {
         return new ImportParsingOptions(
-                unit, null, Map.of(), null, false, false, new DateNormalizer(() -> {}));
+                unit,
+                null,
+                Map.of(),
+                null,
+                false,
+                false,
+                new DateNormalizer(() -> {}),
+                new ImportValueOptions());
     }
 
     private static ChunkedBuffer bufferOf(byte[] bytes) {

@@ -220,6 +220,13 @@ final class ForeignFileTest {
 
     private static ImportParsingOptions syntax(@Nullable TimestampUnit unit, boolean isCsv) {
         return new ImportParsingOptions(
-                unit, null, Map.of(), null, isCsv, isCsv, new DateNormalizer(() -> {}));
+                unit,
+                null,
+                Map.of(),
+                null,
+                isCsv,
+                isCsv,
+                new DateNormalizer(() -> {}),
+                new ImportValueOptions());
     }
 }
