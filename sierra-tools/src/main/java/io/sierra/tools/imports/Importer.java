@@ -7,7 +7,6 @@ import io.sierra.server.text.ControlCharacters;
 import io.sierra.tools.format.BadLineException;
 import io.sierra.tools.format.ChunkedBuffer;
 import io.sierra.tools.format.EventLine;
-import io.sierra.tools.format.RecordReadResult;
 import io.sierra.tools.remote.ReconnectingClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,7 +39,6 @@ public final class Importer implements AutoCloseable {
     private int acceptedBytes = 1 << 10;
 
     private boolean isRejected;
-    private long batchBytes;
     private long failed;
     private long erased;
 
@@ -196,9 +194,7 @@ public final class Importer implements AutoCloseable {
         }
         try {
             erased = erasures.apply();
-            while (sendNextBatch(file)) {
-                log.update(summary().total(), file);
-            }
+            sendLines(file);
             boolean isAtBadLine = failed > 0 && !options.skipsBad();
             if (pipe != null) {
                 sendDeferredSnapshots(); // a pipe is stored up to its first error
@@ -261,17 +257,29 @@ public final class Importer implements AutoCloseable {
                 appender.added(), appender.alreadyStored(), appender.skipped(), failed, erased);
     }
 
-    private boolean sendNextBatch(ImportFileReader file) throws IOException {
-        List<ImportBatch.Item> items = new ArrayList<>();
-        try {
-            return fill(items, file);
-        } finally {
-            if (pipe == null) {
-                sendOrDefer(items);
-            } else {
-                pipe.accept(items, file);
-            }
+    private void sendLines(ImportFileReader file) throws IOException {
+        try (BatchReader batches =
+                new BatchReader(job, file, selector, (item, text) -> admits(item, text, file))) {
+            BatchReader.Batch batch;
+            do {
+                batch = batches.next(appender.batchLines(), summary().total());
+                batch.badLines.forEach(bad -> reportBad(bad.location(), bad.reason()));
+                if (pipe == null) {
+                    sendOrDefer(batch.items);
+                } else {
+                    pipe.accept(batch.items, file);
+                }
+                batch.requireNoError();
+            } while (!batch.isLast);
         }
+    }
+
+    private boolean admits(ImportBatch.Item item, ChunkedBuffer text, ImportFileReader file)
+            throws IOException {
+        if (pipe != null) {
+            pipe.onLine(item.event(), text, file);
+        }
+        return !deadlines.defer(item);
     }
 
     private void sendOrDefer(List<ImportBatch.Item> items) throws IOException {
@@ -284,54 +292,16 @@ public final class Importer implements AutoCloseable {
         appender.append(ready);
     }
 
-    /** Reads the lines of the next batch; returns false if this batch is the last. */
-    private boolean fill(List<ImportBatch.Item> items, ImportFileReader file) throws IOException {
-        batchBytes = 0;
-        boolean continues = true;
-        while (continues
-                && items.size() < appender.batchLines()
-                && batchBytes < BatchLimits.BYTES) {
-            switch (file.next()) {
-                case RecordReadResult.Line line -> continues = addLine(line.text(), items, file);
-                case RecordReadResult.BadLine bad ->
-                        continues = reportBad(file.location(), bad.reason());
-                case RecordReadResult.End _ -> continues = false;
-                case RecordReadResult.Pause _ -> {
-                    return true;
-                }
-            }
-        }
-        return continues;
-    }
-
-    /** Adds a line to a batch; returns false if the line is bad and may not be skipped. */
-    private boolean addLine(ChunkedBuffer line, List<ImportBatch.Item> items, ImportFileReader file)
-            throws IOException {
-        batchBytes += line.lengthBytes();
-        try {
-            ImportBatch.Item item = selector.itemOf(line, file);
-            if (item != null && !deadlines.defer(item)) {
-                items.add(item);
-                if (pipe != null) {
-                    pipe.onLine(item.event(), line, file);
-                }
-            }
-            return true;
-        } catch (BadLineException e) {
-            return reportBad(file.location(), String.valueOf(e.getMessage()));
-        }
-    }
-
     private void onRejected(ImportBatch.Item item, String reason) {
-        if (!reportBad(item.location(), reason)) {
+        reportBad(item.location(), reason);
+        if (!options.skipsBad()) {
             throw new ImportAbortedException();
         }
     }
 
-    private boolean reportBad(ImportFileReader.Location location, String reason) {
+    private void reportBad(ImportFileReader.Location location, String reason) {
         failed++;
         log.warn(location + ": " + ControlCharacters.escape(reason));
-        return options.skipsBad();
     }
 
     @Override

@@ -32,13 +32,6 @@ final class SnapshotImporter implements AutoCloseable {
                 + " the new versions, and to skip those that cannot be adjusted. To keep the"
                 + " versions, use backup and restore";
 
-    private static final String WITHOUT_EVENTS =
-            "--renumber cannot adjust the new snapshots of these streams, because the file has none"
-                + " of their events, and this store may number them differently:%s%nImport an"
-                + " export that includes the streams' events. If the source has trimmed all of"
-                + " them, import into an empty store, or add --skip-bad to skip these snapshots and"
-                + " lose the state of the trimmed events that this store lacks";
-
     private final ImportFileSummary prescan;
     private final ReimportDetector reimports;
     private final boolean renumbers;
@@ -82,7 +75,14 @@ final class SnapshotImporter implements AutoCloseable {
         expectedMismatches.addAll(forecast.withoutEvents());
         return skipsBad || forecast.withoutEvents().isEmpty()
                 ? List.of()
-                : List.of(WITHOUT_EVENTS.formatted(StreamRef.list(forecast.withoutEvents())));
+                : List.of(
+                        ("--renumber cannot adjust the new snapshots of these streams, because the"
+                             + " file has none of their events, and this store may number them"
+                             + " differently:%s%nImport an export that includes the streams'"
+                             + " events. If the source has trimmed all of them, import into an"
+                             + " empty store, or add --skip-bad to skip these snapshots and lose"
+                             + " the state of the trimmed events that this store lacks")
+                                .formatted(StreamRef.list(forecast.withoutEvents())));
     }
 
     /** Defers the line and returns true if it is a snapshot whose version may not match. */

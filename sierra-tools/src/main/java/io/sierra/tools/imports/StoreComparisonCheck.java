@@ -99,11 +99,11 @@ final class StoreComparisonCheck {
     /** Checks the streams that the source has trimmed, of which the file may have no line. */
     private void compareTrims(Slice slice, StreamComparison comparison) throws IOException {
         Map<StreamRef, SourceTrims.Trim> trims = job.prescan().trims().byStream();
-        Iterable<List<StreamRef>> batches =
+        List<List<StreamRef>> batches =
                 trims.keySet().stream()
-                                .filter(stream -> slice.contains(stream.hash()))
-                                .gather(Gatherers.windowFixed(BatchLimits.LINES))
-                        ::iterator;
+                        .filter(stream -> slice.contains(stream.hash()))
+                        .gather(Gatherers.windowFixed(BatchLimits.LINES))
+                        .toList();
         for (List<StreamRef> batch : batches) {
             for (var entry : StreamBounds.of(batch, job.link()).entrySet()) {
                 StreamRef stream = entry.getKey();
