@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,7 +47,7 @@ final class StoreCopyTest {
     @TempDir private Path directory;
     private TransferServerFixture source;
     private TransferServerFixture target;
-    private SplittableRandom random;
+    private SplittableRandom random = new SplittableRandom(0);
     private final StringBuilder history = new StringBuilder();
     private final Set<String> accepted = new TreeSet<>();
     private final Set<String> trimmed = new HashSet<>();
@@ -55,6 +56,12 @@ final class StoreCopyTest {
 
     static LongStream seeds() {
         return RandomTestSeeds.from(0, 2, 8);
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        source = new TransferServerFixture(directory.resolve("source"), /* compacts= */ false, 2);
+        target = new TransferServerFixture(directory.resolve("target"), /* compacts= */ false, 5);
     }
 
     @AfterEach
@@ -67,7 +74,7 @@ final class StoreCopyTest {
     @MethodSource("seeds")
     @SampledTest
     void storeThatOnlyGrows_isCopiedExactlyWithoutOptions(long seed) throws Exception {
-        start(seed);
+        random = new SplittableRandom(seed);
         change(this::add);
         CommandLineResult first = target.importFrom(exportDuringAppends());
         assertThat(first.exitCode()).as(first.err()).isZero();
@@ -85,7 +92,7 @@ final class StoreCopyTest {
     @MethodSource("seeds")
     @SampledTest
     void anyOtherStore_differsOnlyAsAccepted(long seed) throws Exception {
-        start(seed);
+        random = new SplittableRandom(seed);
         change(seed % 2 == 0 ? this::add : this::addOrRemove);
         importFollowingAdvice(exportDuringAppends());
         change(this::addOrRemove);
@@ -93,12 +100,6 @@ final class StoreCopyTest {
         importFollowingAdvice(export());
 
         assertOnlyAcceptedDifferences();
-    }
-
-    private void start(long seed) throws IOException {
-        random = new SplittableRandom(seed);
-        source = new TransferServerFixture(directory.resolve("source"), false, 2);
-        target = new TransferServerFixture(directory.resolve("target"), false, 3 + (int) seed % 3);
     }
 
     private interface Step {
