@@ -99,6 +99,7 @@ public final class SierraServer implements AutoCloseable {
         ServerFacts facts =
                 ServerFacts.ofStart(
                         port::get,
+                        /* requiresTls= */ tls != null && tls.isOnly(),
                         options.listener().maxConnections(),
                         NettyTransport.best().name());
         InfoReplyBuilder info = new InfoReplyBuilder(facts, metrics, node);

@@ -47,6 +47,7 @@ final class RuntimeInfoSections {
         out.field("open_file_descriptors", openFileDescriptors());
         out.field("run_id", facts.runId());
         out.field("tcp_port", facts.tcpPort().getAsInt());
+        out.field("tcp_port_tls", facts.requiresTls() ? 1 : 0);
         out.field("server_time_usec", TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis()));
         out.field("uptime_in_seconds", uptimeSeconds);
         out.field("uptime_in_days", TimeUnit.SECONDS.toDays(uptimeSeconds));

@@ -9,12 +9,14 @@ import java.util.function.IntSupplier;
  *
  * @param runId 40 random hex digits, regenerated at each startup
  * @param tcpPort supplies the client port once the server is listening
+ * @param requiresTls true if that port uses TLS, because there is no plaintext port
  * @param ioModel the network transport, {@code epoll} or {@code nio}
  * @param startedAtNanos the {@link System#nanoTime} at startup
  */
 public record ServerFacts(
         String runId,
         IntSupplier tcpPort,
+        boolean requiresTls,
         int maxConnections,
         String ioModel,
         long startedAtNanos) {
@@ -26,12 +28,14 @@ public record ServerFacts(
 
     private static final int RUN_ID_BYTES = 20;
 
-    public static ServerFacts ofStart(IntSupplier tcpPort, int maxConnections, String ioModel) {
+    public static ServerFacts ofStart(
+            IntSupplier tcpPort, boolean requiresTls, int maxConnections, String ioModel) {
         byte[] runId = new byte[RUN_ID_BYTES];
         new SecureRandom().nextBytes(runId);
         return new ServerFacts(
                 HexFormat.of().formatHex(runId),
                 tcpPort,
+                requiresTls,
                 maxConnections,
                 ioModel,
                 System.nanoTime());

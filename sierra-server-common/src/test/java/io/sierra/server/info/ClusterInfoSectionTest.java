@@ -23,7 +23,7 @@ final class ClusterInfoSectionTest {
     private long nowNanos = System.nanoTime();
     private final InfoReplyBuilder report =
             new InfoReplyBuilder(
-                    ServerFacts.ofStart(() -> 9090, 100, "nio"),
+                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                     new ServerMetrics(
                             List.of("ping"), 1, new StateMemoryBudget(/* memoryBytes= */ 0)),
                     node);

@@ -14,7 +14,10 @@ class InfoReplyBuilderTest {
             new ServerMetrics(
                     List.of("ping", "eappend"), 2, new StateMemoryBudget(/* memoryBytes= */ 0));
     private final InfoReplyBuilder report =
-            new InfoReplyBuilder(ServerFacts.ofStart(() -> 9090, 100, "nio"), metrics, node);
+            new InfoReplyBuilder(
+                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
+                    metrics,
+                    node);
 
     @AfterEach
     void close() {

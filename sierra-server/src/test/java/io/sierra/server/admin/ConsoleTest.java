@@ -798,7 +798,8 @@ final class ConsoleTest {
             cluster.wanted = List.of(0, 1);
             cluster.lags = List.of(0L, 1234L, 0L);
             node.join(cluster.status());
-            ServerFacts facts = ServerFacts.ofStart(() -> 9090, 100, "nio");
+            ServerFacts facts =
+                    ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio");
             info =
                     new InfoReplyBuilder(
                                     facts,

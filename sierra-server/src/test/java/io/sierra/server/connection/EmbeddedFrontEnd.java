@@ -39,7 +39,11 @@ public final class EmbeddedFrontEnd {
                         /* loopCount= */ 1,
                         new StateMemoryBudget(/* memoryBytes= */ 0));
         ServerFacts facts =
-                ServerFacts.ofStart(() -> 0, options.listener().maxConnections(), "embedded");
+                ServerFacts.ofStart(
+                        () -> 0,
+                        /* requiresTls= */ false,
+                        options.listener().maxConnections(),
+                        "embedded");
         InfoReplyBuilder info = new InfoReplyBuilder(facts, metrics, node);
         CommandRegistry commands =
                 new CommandRegistry(

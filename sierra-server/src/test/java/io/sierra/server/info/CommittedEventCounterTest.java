@@ -48,7 +48,7 @@ final class CommittedEventCounterTest {
             node.follow((receiver, _) -> readIndexRequests.add(receiver));
             InfoReplyBuilder report =
                     new InfoReplyBuilder(
-                            ServerFacts.ofStart(() -> 9090, 100, "nio"),
+                            ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                             new ServerMetrics(
                                     List.of(), 1, new StateMemoryBudget(/* memoryBytes= */ 0)),
                             node);

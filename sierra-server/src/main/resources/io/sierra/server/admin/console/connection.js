@@ -1,4 +1,6 @@
 import {encode, joined, Reader, ServerError} from './resp.js';
+import {duration} from './text.js';
+import {KEEPALIVE_MILLIS, REPLY_MILLIS} from './timeouts.js';
 
 /** The server takes no longer messages. */
 const PIECE_BYTES = 32 << 10;
@@ -9,6 +11,11 @@ export class Connection extends EventTarget {
     #waiting = [];
     #unsent = [];
     #reader;
+    #user = 'default';
+    #isClosed = false;
+
+    /** Fails the connection if the server is silent, or pings the server if nothing is awaited. */
+    #timer = 0;
 
     /** How many partitions the server has. */
     partitionCount = 0;
@@ -26,6 +33,7 @@ export class Connection extends EventTarget {
      */
     static async open(login, options, tab = null) {
         const connection = new Connection(options);
+        connection.#user = login?.user ?? connection.#user;
         await connection.#connect(tab);
         try {
             const words = login ? ['AUTH', login.user, login.password] : [];
@@ -43,17 +51,44 @@ export class Connection extends EventTarget {
         address.protocol = location.protocol === 'https:' ? 'wss:' : 'ws:';
         this.#socket = new WebSocket(address);
         this.#socket.binaryType = 'arraybuffer';
-        this.#socket.addEventListener('message', ({data}) =>
-            this.#reader.feed(new Uint8Array(data), (value, isPush) => this.#on(value, isPush)));
-        return new Promise((resolve, reject) => {
-            this.#socket.addEventListener('open', resolve);
-            this.#socket.addEventListener('close', () => {
-                const problem = new ConnectionLost();
-                reject(problem);
-                this.#waiting.splice(0).forEach((one) => one.reject(problem));
-                this.dispatchEvent(new Event('close'));
-            });
+        this.#socket.addEventListener('message', ({data}) => {
+            if (!this.#isClosed) {
+                this.#reader.feed(new Uint8Array(data), (value, isPush) => this.#on(value, isPush));
+                this.#restartTimer();
+            }
         });
+        this.#socket.addEventListener('open', () => this.#waiting.shift()?.resolve());
+        this.#socket.addEventListener('close', () => this.#fail(new ConnectionLost()));
+        return this.#expect([]);
+    }
+
+    #expect(words) {
+        const reply = new Promise((resolve, reject) => this.#waiting.push({resolve, reject, words}));
+        if (this.#waiting.length === 1) {
+            this.#restartTimer();
+        }
+        return reply;
+    }
+
+    #restartTimer() {
+        clearTimeout(this.#timer);
+        if (this.#isClosed) {
+            return;
+        }
+        this.#timer = this.#waiting.length > 0
+            ? setTimeout(() => this.#fail(new ConnectionLost(`The server did not answer within ${duration(REPLY_MILLIS / 1000)}.`)), REPLY_MILLIS)
+            : setTimeout(() => this.ping().catch(() => {}), KEEPALIVE_MILLIS);
+    }
+
+    /** Does not wait for the socket, because a silent server never confirms that it is closed. */
+    #fail(problem) {
+        if (!this.#isClosed) {
+            this.#isClosed = true;
+            clearTimeout(this.#timer);
+            this.#socket.close();
+            this.#waiting.splice(0).forEach((one) => one.reject(problem));
+            this.dispatchEvent(new CustomEvent('close', {detail: problem}));
+        }
     }
 
     #on(value, isPush) {
@@ -61,9 +96,9 @@ export class Connection extends EventTarget {
             this.dispatchEvent(new CustomEvent('push', {detail: value}));
             return;
         }
-        const {resolve, reject} = this.#waiting.shift() ?? {};
+        const {resolve, reject, words} = this.#waiting.shift() ?? {};
         if (value instanceof ServerError) {
-            reject?.(value);
+            reject?.(Object.assign(value, {words, user: this.#user}));
         } else {
             resolve?.(value);
         }
@@ -82,7 +117,12 @@ export class Connection extends EventTarget {
             queueMicrotask(() => this.#send());
         }
         this.#unsent.push(encode(words));
-        return new Promise((resolve, reject) => this.#waiting.push({resolve, reject}));
+        return this.#expect(words);
+    }
+
+    /** Waits for an answer. Unlike PING, HELLO needs no permission. */
+    ping() {
+        return this.call('HELLO');
     }
 
     /** Sends together what was called together: each message costs a browser more than its bytes. */
@@ -99,7 +139,7 @@ export class Connection extends EventTarget {
 }
 
 export class ConnectionLost extends Error {
-    constructor() {
-        super('The server is not reachable.');
+    constructor(message = 'The server is not reachable.') {
+        super(message);
     }
 }

@@ -59,8 +59,8 @@ export function redisCli(session, ...words) {
         throw new Error('the client port of the server is unknown');
     }
     const host = location.hostname.replace(/^\[|\]$/g, '');
-    return ['redis-cli', ...['localhost', '127.0.0.1'].includes(host) ? [] : ['-h', host], '-p', session.port,
-        ...session.user ? ['--user', session.user, '--askpass'] : [], ...words].map(quoted).join(' ');
+    return ['redis-cli', ...['localhost', '127.0.0.1'].includes(host) ? [] : ['-h', host], '-p', session.port.number,
+        ...session.port.usesTls ? ['--tls'] : [], ...session.user ? ['--user', session.user, '--askpass'] : [], ...words].map(quoted).join(' ');
 }
 
 /** A word as a shell takes it. Control characters are escaped, because a terminal acts on them when they are pasted. */

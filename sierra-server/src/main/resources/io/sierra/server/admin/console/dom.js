@@ -1,3 +1,5 @@
+import {explain} from './errors.js';
+
 /**
  * Makes an element. Whatever is text stays text: nothing here, or elsewhere in the console, reads
  * markup.
@@ -21,7 +23,7 @@ export function element(name, attributes = {}, ...children) {
 /** Says that something has failed, and how to try again. */
 export function failure(problem, again) {
     return element('div', {class: 'problem', role: 'alert'},
-        element('p', {}, problem.message ?? String(problem)),
+        element('p', {}, explain(problem)),
         again && element('button', {type: 'button', click: again}, 'Try again'));
 }
 

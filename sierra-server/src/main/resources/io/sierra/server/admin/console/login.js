@@ -1,11 +1,5 @@
 import {element, field} from './dom.js';
-
-/** Rewords only the standard rejection, because any other one names its own remedy. */
-function explain(refusal) {
-    return refusal.message.startsWith('WRONGPASS invalid username-password pair')
-        ? 'Wrong user name or password, or the user is disabled.'
-        : refusal.message;
-}
+import {explain} from './errors.js';
 
 /**
  * Asks for the user and the password until the server takes them.

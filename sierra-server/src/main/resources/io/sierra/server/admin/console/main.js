@@ -12,6 +12,7 @@ import {forgetLogin, restoreLogin} from './saved-login.js';
 import {Session} from './session.js';
 import {StateView} from './state-view.js';
 import {StreamsView} from './streams-view.js';
+import {clock} from './text.js';
 import {switchZone, zoneName} from './zone.js';
 
 const VIEWS = {
@@ -26,6 +27,7 @@ const VIEWS = {
 
 const content = document.getElementById('content');
 const status = document.getElementById('connection');
+const outage = document.getElementById('outage');
 const zone = document.getElementById('zone');
 const logOut = document.getElementById('log-out');
 const session = new Session();
@@ -56,6 +58,13 @@ function show() {
 function showZone() {
     zone.textContent = zoneName();
     zone.title = zoneName() === 'UTC' ? 'Show times in the local time zone' : 'Show times in UTC';
+}
+
+function showOutage() {
+    const {since, isDisconnected} = session.outage ?? {};
+    outage.hidden = session.outage === null;
+    outage.textContent = outage.hidden ? ''
+        : `The server does not answer. What you see may have changed since ${clock(since)}. ${isDisconnected ? 'Reconnecting …' : 'Waiting …'}`;
 }
 
 function begin() {
@@ -89,6 +98,7 @@ async function open() {
 zone.addEventListener('click', () => {
     switchZone();
     showZone();
+    showOutage();
     if (current) {
         current.view.close();
         current = null;
@@ -107,13 +117,8 @@ document.querySelector('.skip-link').addEventListener('click', (event) => {
     event.preventDefault();
     content.focus();
 });
-session.addEventListener('lost', () => {
-    status.textContent = 'Disconnected. Reconnecting …';
-    status.classList.add('warning');
-});
+session.addEventListener('outage', showOutage);
 session.addEventListener('open', () => {
-    status.textContent = session.user ?? '';
-    status.classList.remove('warning');
     // What failed without a connection offers to be tried again.
     document.querySelectorAll('main .problem button').forEach((button) => button.click());
 });

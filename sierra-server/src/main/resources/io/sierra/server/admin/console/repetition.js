@@ -1,3 +1,5 @@
+import {REFRESH_MILLIS} from './timeouts.js';
+
 /** Does something at once and then again and again, until it is stopped. */
 export class Repetition {
     #act;
@@ -6,7 +8,7 @@ export class Repetition {
     #isBusy = false;
 
     /** @param act asynchronous; it is not begun again before it has ended */
-    constructor(act, millis = 2000) {
+    constructor(act, millis = REFRESH_MILLIS) {
         this.#millis = millis;
         this.#act = act;
     }

@@ -1,19 +1,32 @@
 import {Connection, ConnectionLost} from './connection.js';
+import {Heartbeat} from './heartbeat.js';
 import {fieldsOf} from './info.js';
 import {randomId, saveLogin} from './saved-login.js';
-
-const RETRY_MILLIS = 2000;
+import {RETRY_MILLIS} from './timeouts.js';
 
 /**
  * The server, as one user sees it. The password is kept in memory for new connections, and encrypted
  * for a reload.
+ *
+ * Events: `open` after each connect, `refused` if the login no longer works, and `outage` whenever {@link outage} changes.
  */
 export class Session extends EventTarget {
     #login = null;
     #connection = null;
 
-    /** The port of other clients; null if the user may not ask for it. */
+    /**
+     * The port of other clients; null if the user may not ask for it.
+     *
+     * @type {{number: string, usesTls: boolean} | null}
+     */
     port = null;
+
+    /**
+     * Null while the server answers. Otherwise everything that a page shows may be outdated.
+     *
+     * @type {{since: number, isDisconnected: boolean} | null}
+     */
+    outage = null;
 
     /** Connects; fails with NOAUTH if one has to log in first. */
     async open(login = this.#login) {
@@ -22,12 +35,17 @@ export class Session extends EventTarget {
         this.#login = login;
         this.#connection = connection;
         let isClosed = false;
+        const heartbeat = new Heartbeat(() => this.another(), (since) => this.#setOutage(since, false));
+        this.#setOutage(null, false);
         connection.addEventListener('close', () => {
             isClosed = true;
+            heartbeat.stop();
             this.#onClose();
         });
         // Asked now, so that a command with it can be copied during a click.
-        connection.call('INFO', 'server').then((info) => this.port = fieldsOf(info).get('tcp_port'), () => this.port = null);
+        connection.call('INFO', 'server').then(fieldsOf).then(
+            (fields) => this.port = {number: fields.get('tcp_port'), usesTls: fields.get('tcp_port_tls') === '1'},
+            () => this.port = null);
         if (login) {
             await saveLogin(tab, login);
         }
@@ -54,19 +72,27 @@ export class Session extends EventTarget {
     }
 
     #onClose() {
-        this.#tell('lost');
+        this.#setOutage(Date.now(), true);
         const again = async () => {
             try {
                 await this.open();
             } catch (problem) {
-                if (problem instanceof ConnectionLost) {
-                    setTimeout(again, RETRY_MILLIS);
-                } else {
+                if (['NOAUTH', 'WRONGPASS'].includes(problem.code)) {
                     this.#tell('refused', problem);
+                } else {
+                    setTimeout(again, RETRY_MILLIS);
                 }
             }
         };
         setTimeout(again, RETRY_MILLIS);
+    }
+
+    #setOutage(since, isDisconnected) {
+        const outage = since === null ? null : {since: this.outage?.since ?? since, isDisconnected};
+        if (outage?.isDisconnected !== this.outage?.isDisconnected) {
+            this.outage = outage;
+            this.#tell('outage');
+        }
     }
 
     #tell(name, detail) {

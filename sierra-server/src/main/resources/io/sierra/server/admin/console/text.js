@@ -4,8 +4,19 @@ import {partsOf} from './zone.js';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
+/** A number or BigInt with all its digits. */
 export function count(number) {
-    return number.toLocaleString('en-US');
+    return String(number).replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$))/g, ',');
+}
+
+/** A measured time, rounded to tenths of a second. */
+export function seconds(millis) {
+    return `${(millis / 1000).toFixed(1)} s`;
+}
+
+/** A measured latency; 0 means that there was nothing to measure. */
+export function latency(micros) {
+    return micros === 0 ? '–' : `${(micros / 1000).toFixed(micros < 10_000 ? 2 : 0)} ms`;
 }
 
 export function counted(number, one, many = `${one}s`) {
@@ -40,8 +51,8 @@ export function isRecent(millis) {
 
 /** How long ago that was, as "10 min ago"; the date if that tells more. */
 export function ago(millis) {
-    const seconds = (Date.now() - Number(millis)) / 1000;
-    return !isRecent(millis) ? time(millis).slice(0, 10) : seconds < 60 ? 'just now' : `${duration(seconds)} ago`;
+    const age = (Date.now() - Number(millis)) / 1000;
+    return !isRecent(millis) ? time(millis).slice(0, 10) : age < 60 ? 'just now' : `${duration(age)} ago`;
 }
 
 /** The same without its day if that is today. */

@@ -1,0 +1,112 @@
+/** Turns errors into sentences that name the cause and the remedy. */
+
+/** @typedef {Error & {code?: string, words?: unknown[], user?: string}} Problem */
+
+const DENIED_COMMAND = /no permissions to run the '([^']+)' command/;
+const DENIED_STREAM = 'NOPERM No permissions to access a key';
+
+/** By command, the key permission that it needs, and the index of its stream among the words. */
+const STREAM_ACCESS = {
+    EAPPEND: ['%W~', 1],
+    EERASE: ['%W~', 1],
+    ETRIM: ['%W~', 1],
+    ESCAN: ['%R~', 1],
+    ESLIFE: ['%R~', 1],
+    ESUB: ['%R~', 1],
+    ESVER: ['%R~', 1],
+    XGROUP: ['~', 2],
+    XINFO: ['%R~', 2],
+    XPENDING: ['%R~', 1],
+};
+
+/**
+ * @param {Problem | AggregateError} problem
+ * @returns {string}
+ */
+export function explain(problem) {
+    const problems = problem instanceof AggregateError ? problem.errors : [problem];
+    const denied = problems.filter(missingPermissionOf);
+    const others = problems.filter((one) => !missingPermissionOf(one)).map(sentenceOf);
+    return [...denied.length > 0 ? [denial(denied)] : [], ...new Set(others)].join(' ');
+}
+
+/**
+ * @param {Problem | AggregateError} problem
+ * @returns {boolean} true if only permissions are missing
+ */
+export function isDenial(problem) {
+    return problem instanceof AggregateError ? problem.errors.every(isDenial) : problem.code === 'NOPERM';
+}
+
+/**
+ * Like Promise.all, but fails with all errors, so that one message can name every missing permission.
+ *
+ * @param {Promise<unknown>[]} requests
+ * @returns {Promise<unknown[]>}
+ */
+export async function allOf(requests) {
+    const results = await Promise.allSettled(requests);
+    const errors = results.filter(({status}) => status === 'rejected').flatMap(({reason}) => reason.errors ?? [reason]);
+    if (errors.length > 0) {
+        throw errors.length === 1 ? errors[0] : new AggregateError(errors);
+    }
+    return results.map(({value}) => value);
+}
+
+/**
+ * @param {Problem} problem
+ * @returns {string | undefined} the ACL rule that grants the missing permission
+ */
+function missingPermissionOf({code, message, words = []}) {
+    if (code !== 'NOPERM') {
+        return undefined;
+    }
+    const [, command] = DENIED_COMMAND.exec(message) ?? [];
+    if (command) {
+        return `+${command}`;
+    }
+    const [access, index] = message === DENIED_STREAM && STREAM_ACCESS[words[0]] || [];
+    // A pattern cannot contain a space, and matches a wildcard character only if that is escaped.
+    return access && access + String(words[index]).replace(/[*?[\]\\]/g, '\\$&').replace(/\s/g, '?');
+}
+
+/**
+ * @param {Problem[]} problems
+ * @returns {string}
+ */
+function denial(problems) {
+    const rules = [...new Set(problems.map(missingPermissionOf))];
+    const {user} = problems[0];
+    const [permissions, them] = rules.length === 1 ? ['permission', 'it'] : ['permissions', 'them'];
+    return `The user ${user} lacks the ${permissions} ${rules.join(' ')}. `
+        + `An administrator can grant ${them} with: ACL SETUSER ${[user, ...rules].map(quoted).join(' ')}`;
+}
+
+/**
+ * @param {string} word
+ * @returns {string} the word as redis-cli reads it
+ */
+function quoted(word) {
+    return /["'\\\s]/.test(word) ? JSON.stringify(word) : word;
+}
+
+/**
+ * @param {Problem} problem
+ * @returns {string}
+ */
+function sentenceOf(problem) {
+    const message = problem.message ?? String(problem);
+    const detail = message.slice((problem.code?.length ?? 0) + 1);
+    switch (problem.code) {
+        case 'NOPERM':
+            return `The user ${problem.user} lacks a permission: ${detail}`;
+        case 'TRYAGAIN':
+        case 'CLUSTERDOWN':
+            return `This node cannot serve the request now: ${detail}`;
+        case 'WRONGPASS':
+            // Any other rejection of a login names its own remedy.
+            return detail.startsWith('invalid username-password pair') ? 'Wrong user name or password, or the user is disabled.' : message;
+        default:
+            return message;
+    }
+}
