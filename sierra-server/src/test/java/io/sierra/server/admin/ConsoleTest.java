@@ -757,7 +757,7 @@ final class ConsoleTest {
         browser.open(page + "()=>%7Bnew%20WebSocket('ws://'%2Blocation.host)%7D");
         browser.await(".state .result", "Nothing computed yet");
         browser.click(".state button.main");
-        browser.await(".state .result", "No events");
+        browser.await(".state .result", "The function returned undefined");
 
         browser.open(page + "()=>%7Bfor(;;);%7D");
         browser.await(".state .result", "Nothing computed yet");

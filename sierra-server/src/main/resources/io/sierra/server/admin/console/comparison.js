@@ -1,7 +1,7 @@
 import {contentOf} from './content.js';
 import {differences, textOf} from './difference.js';
 import {element, failure} from './dom.js';
-import {pageOf} from './events.js';
+import {isErased, pageOf} from './events.js';
 import {counted} from './text.js';
 
 /** Longer payloads are not compared: the page would stand still. */
@@ -13,8 +13,11 @@ export class Comparison {
     #event;
     #summary = element('summary', {}, 'Differences');
     #version = element('input', {type: 'number', min: '0', 'aria-label': 'Version to compare with',
-        change: () => this.#compare({from: this.#version.value, to: this.#version.value})});
+        change: () => this.#compareWithChosen()});
     #result = element('div', {});
+
+    /** The range of the latest request. Replies to earlier requests are ignored. */
+    #range = null;
 
     constructor(session, event) {
         this.#session = session;
@@ -30,17 +33,42 @@ export class Comparison {
         }
     }
 
+    #compareWithChosen() {
+        const version = this.#version.valueAsNumber;
+        if (Number.isSafeInteger(version) && version >= 0) {
+            void this.#compare({from: version, to: version});
+        } else {
+            this.#range = null;
+            this.#tell('Enter a version to compare with');
+        }
+    }
+
+    /** The newest event of a range. A filtered page can be empty although the range has more events. */
+    async #newestIn(range) {
+        const {stream_id: stream, partition_key: key} = this.#event;
+        const {events: [newest], next} = await pageOf(this.#session, stream, {newestFirst: true, count: 1, key, ...range,
+            filter: {...range.filter, preview: LONGEST_BYTES}});
+        return newest || next === null ? newest : this.#newestIn({...range, from: next});
+    }
+
     /** @param range where the other event is, the last before this one unless somebody has chosen */
     async #compare(range) {
-        const {stream_id: stream, partition_key: key, event_name: name, payload} = this.#event;
+        const {event_name: name, payload} = this.#event;
+        this.#range = range;
         try {
-            const {events: [other]} = await pageOf(this.#session, stream, {newestFirst: true, count: 1, key, ...range,
-                filter: {...range.filter, preview: LONGEST_BYTES}});
+            const other = await this.#newestIn(range);
+            if (range !== this.#range) {
+                return;
+            }
             if (!other) {
-                this.#tell(range.filter ? `No earlier ${name} event to compare with` : `Version ${range.from} does not exist`);
+                this.#tell(range.filter ? `No earlier ${name} event to compare with` : `Version ${range.from} does not exist, or has expired`);
                 return;
             }
             this.#version.value = other.stream_version;
+            if (isErased(other)) {
+                this.#tell(`Version ${other.stream_version} is erased`);
+                return;
+            }
             const old = other.payload_bytes <= LONGEST_BYTES ? contentOf(other.payload) : {};
             if (other.event_name !== name || old.kind !== 'json') {
                 this.#tell(`Version ${other.stream_version} ${other.event_name === name ? 'is not JSON, or is too large to compare' : `has a different event name: ${other.event_name}`}`);
@@ -50,7 +78,10 @@ export class Comparison {
             this.#tell(rows.length ? `${counted(rows.length, 'difference')} from version ${other.stream_version}`
                 : `Same payload as version ${other.stream_version}`, rows);
         } catch (problem) {
-            this.#result.replaceChildren(failure(problem));
+            if (range === this.#range) {
+                this.#summary.textContent = 'The comparison failed';
+                this.#result.replaceChildren(failure(problem, () => this.#compare(range)));
+            }
         }
     }
 

@@ -3,7 +3,8 @@
 /** @typedef {Error & {code?: string, words?: unknown[], user?: string}} Problem */
 
 const DENIED_COMMAND = /no permissions to run the '([^']+)' command/;
-const DENIED_STREAM = 'NOPERM No permissions to access a key';
+const DENIED_STREAM = /^NOPERM No permissions to access a key($|: this user may not read)/;
+const DENIED_PREFIX = 'NOPERM ERASURES needs permission';
 
 /** By command, the key permission that it needs, and the index of its stream among the words. */
 const STREAM_ACCESS = {
@@ -27,7 +28,7 @@ export function explain(problem) {
     const problems = problem instanceof AggregateError ? problem.errors : [problem];
     const denied = problems.filter(missingPermissionOf);
     const others = problems.filter((one) => !missingPermissionOf(one)).map(sentenceOf);
-    return [...denied.length > 0 ? [denial(denied)] : [], ...new Set(others)].join(' ');
+    return [...denied.length > 0 ? [denial(denied[0].user, [...new Set(denied.map(missingPermissionOf))])] : [], ...new Set(others)].join(' ');
 }
 
 /**
@@ -36,6 +37,23 @@ export function explain(problem) {
  */
 export function isDenial(problem) {
     return problem instanceof AggregateError ? problem.errors.every(isDenial) : problem.code === 'NOPERM';
+}
+
+/**
+ * @param {Problem} problem
+ * @returns {boolean} true if EFEED has rejected ERASURES because the user may not read all streams with the prefix
+ */
+export function isPrefixDenial(problem) {
+    return problem.message.startsWith(DENIED_PREFIX);
+}
+
+/**
+ * @param {string} user
+ * @param {string} prefix empty for all streams
+ * @returns {string} how to grant the permission to read all streams with the prefix
+ */
+export function explainUnreadable(user, prefix) {
+    return denial(user, [`%R~${patternOf(prefix)}*`]);
 }
 
 /**
@@ -65,18 +83,26 @@ function missingPermissionOf({code, message, words = []}) {
     if (command) {
         return `+${command}`;
     }
-    const [access, index] = message === DENIED_STREAM && STREAM_ACCESS[words[0]] || [];
-    // A pattern cannot contain a space, and matches a wildcard character only if that is escaped.
-    return access && access + String(words[index]).replace(/[*?[\]\\]/g, '\\$&').replace(/\s/g, '?');
+    const [access, index] = DENIED_STREAM.test(message) && STREAM_ACCESS[words[0]] || [];
+    return access && access + patternOf(String(words[index]));
 }
 
 /**
- * @param {Problem[]} problems
+ * A pattern cannot contain a space, and matches a wildcard character only if that is escaped.
+ *
+ * @param {string} stream
  * @returns {string}
  */
-function denial(problems) {
-    const rules = [...new Set(problems.map(missingPermissionOf))];
-    const {user} = problems[0];
+function patternOf(stream) {
+    return stream.replace(/[*?[\]\\]/g, '\\$&').replace(/\s/g, '?');
+}
+
+/**
+ * @param {string} user
+ * @param {string[]} rules
+ * @returns {string}
+ */
+function denial(user, rules) {
     const [permissions, them] = rules.length === 1 ? ['permission', 'it'] : ['permissions', 'them'];
     return `The user ${user} lacks the ${permissions} ${rules.join(' ')}. `
         + `An administrator can grant ${them} with: ACL SETUSER ${[user, ...rules].map(quoted).join(' ')}`;

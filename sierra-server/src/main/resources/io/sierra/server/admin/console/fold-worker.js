@@ -4,7 +4,8 @@
 /** Lines that the function has around it. */
 const LINES_BEFORE = 2;
 
-const LONG_NUMBER = /\d{16}/;
+/** Matches every number that a Number may not represent exactly. */
+const LONG_NUMBER = /[\d.]{16}|\d[eE][+-]?\d{3}/;
 
 /** What JSON begins with, or is. To try other texts takes far longer than to fold them. */
 const MAY_BE_JSON = /^\s*(?:[[{"]|(?:-?\d[\d.eE+-]*|true|false|null)\s*$)/;
@@ -23,6 +24,9 @@ let next = {batch: 0, number: 0, letter: 0};
 /** Of the event that the function has got last, which may change the event itself. */
 let last = null;
 
+/** How many payloads of the applied events are not JSON, and how many of their numbers were rounded. */
+let inexact = {textPayloads: 0, roundedNumbers: 0};
+
 self.onmessage = ({data}) => {
     try {
         if ('source' in data) {
@@ -33,7 +37,7 @@ self.onmessage = ({data}) => {
             postMessage({read: position});
         } else {
             advanceTo(data.at);
-            postMessage({state, at: position, time: last?.timestamp});
+            postMessage({state, at: position, time: last?.timestamp, inexact});
         }
     } catch (problem) {
         postMessage({problem: {message: String(problem), line: lineOf(problem), event: failedAt()}});
@@ -64,6 +68,7 @@ function advanceTo(end) {
         position = 0;
         next = {batch: 0, number: 0, letter: 0};
         last = null;
+        inexact = {textPayloads: 0, roundedNumbers: 0};
     }
     while (position < end && next.batch < batches.length) {
         if (next.number === batches[next.batch].numbers.length) {
@@ -86,13 +91,21 @@ function takeEvent({numbers, text}) {
     return {
         event_id: takeText(), partition_key: takeText(), partition_id: numbers[at], transaction_id: takeText(),
         partition_sequence: numbers[at + 1], stream_version: numbers[at + 2], timestamp: numbers[at + 3],
-        stream_id: takeText(), event_name: takeText(), metadata: read(takeText()), payload: read(takeText()),
+        stream_id: takeText(), event_name: takeText(), metadata: read(takeText()), payload: readPayload(takeText()),
     };
 }
 
 /** The event that the function was at. */
 function failedAt() {
     return last?.isFolded === false ? last : undefined;
+}
+
+function readPayload(text) {
+    const value = read(text);
+    if (value === text && text !== '') {
+        inexact.textPayloads++;
+    }
+    return value;
 }
 
 /** JSON if it is that, with exact numbers; else text. */
@@ -108,8 +121,20 @@ function read(text) {
 }
 
 function exact(_, value, context) {
-    return typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source)
-        ? BigInt(context.source) : value;
+    if (typeof value !== 'number') {
+        return value;
+    }
+    if (!Number.isSafeInteger(value) && /^-?\d+$/.test(context.source)) {
+        return BigInt(context.source);
+    }
+    if (significantDigits(context.source) !== significantDigits(String(value))) {
+        inexact.roundedNumbers++;
+    }
+    return value;
+}
+
+function significantDigits(number) {
+    return number.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
 }
 
 function lineOf(problem) {

@@ -1,4 +1,3 @@
-import {isErased} from './events.js';
 import {inOrder} from './in-order.js';
 
 const ADDRESS = '/console/fold-worker.js';
@@ -37,10 +36,11 @@ export class Fold {
     #worker = new Worker(policy?.createScriptURL('') ?? ADDRESS);
     #isStopped = false;
     #onProblem;
+    #connection = null;
 
     /**
      * @param onRead told how many events there are so far
-     * @param onState told the state, after how many events, and the time of the last one
+     * @param onState told the state, after how many events, the time of the last one, and what was inexact
      */
     constructor({onRead, onState, onProblem}) {
         this.#onProblem = onProblem;
@@ -49,41 +49,51 @@ export class Fold {
                 return;
             }
             if (data.problem) {
-                this.stop();
-                onProblem(data.problem);
+                this.#fail(data.problem);
             } else if ('read' in data) {
                 onRead(data.read);
             } else {
                 onState(data);
             }
         });
-        this.#worker.addEventListener('error', (event) => onProblem({message: event.message}));
+        this.#worker.addEventListener('error', (event) => this.#fail({message: event.message ?? 'The function could not be started.'}));
     }
 
-    /** Feeds all events of a scope; the number of them. */
-    async run(session, source, scope) {
+    /**
+     * Applies the function to all events of a scope that the coverage selects.
+     *
+     * @returns the number of these events, or null if the run has stopped or failed
+     */
+    async run(session, source, scope, coverage) {
+        if (this.#isStopped) {
+            return null;
+        }
         this.#worker.postMessage({source});
         let length = 0;
-        let connection = null;
         try {
-            connection = await session.another({inText: true});
-            for await (const events of inOrder(connection, scope)) {
+            this.#connection = await session.another({inText: true});
+            for await (const events of inOrder(this.#connection, scope)) {
                 if (this.#isStopped) {
-                    return length;
+                    break;
                 }
-                const left = events.filter((event) => !isErased(event));
-                length += left.length;
-                const batch = batchOf(left);
+                const selected = coverage.select(events);
+                length += selected.length;
+                const batch = batchOf(selected);
                 this.#worker.postMessage({batch}, [batch.numbers.buffer]);
             }
-            this.show(length);
         } catch (problem) {
+            this.#fail(problem);
+        } finally {
+            this.#connection?.close();
+        }
+        return this.#isStopped ? null : length;
+    }
+
+    #fail(problem) {
+        if (!this.#isStopped) {
             this.stop();
             this.#onProblem(problem);
-        } finally {
-            connection?.close();
         }
-        return length;
     }
 
     /** Asks for the state after so many events. */
@@ -94,5 +104,6 @@ export class Fold {
     stop() {
         this.#isStopped = true;
         this.#worker.terminate();
+        this.#connection?.close();
     }
 }

@@ -1,13 +1,11 @@
 import {save} from './content-part.js';
-import {calmly, choice, element, emptiness, failure, field} from './dom.js';
-import {placeOfEvent} from './event-view.js';
-import {Fold} from './fold.js';
+import {calmly, choice, element, failure, field} from './dom.js';
 import {changed, slip} from './place.js';
-import {EXAMPLES, OF_ALL, OF_STREAM, readFolds, savedFolds, saveFold} from './saved-folds.js';
-import {stateTable} from './state-table.js';
-import {count, counted, time} from './text.js';
+import {named, Question} from './question.js';
+import {EXAMPLES, OF_ALL, OF_STREAM, readFolds, savedFolds, saveFolds} from './saved-folds.js';
+import {StateResult} from './state-result.js';
+import {counted} from './text.js';
 import {TimeRange} from './time-field.js';
-import {tree} from './tree.js';
 
 const SCOPES = [['all', 'All streams'], ['prefix', 'Streams with a prefix'], ['stream', 'One stream']];
 
@@ -16,9 +14,9 @@ export class StateView {
     #session;
     #place = null;
     #shown = null;
-    #fold = null;
+    #result;
+    #isClosed = false;
     #folds = EXAMPLES;
-    #began = null;
     #choice = element('select', {change: () => this.#choose()});
     #code = element('textarea', {rows: '9', spellcheck: 'false', autocapitalize: 'off', class: 'code',
         input: calmly(() => this.#remember(), 400)});
@@ -27,38 +25,38 @@ export class StateView {
     #idField = field('Stream ID or prefix', this.#id);
     #times = new TimeRange(() => this.#remember());
     #run = element('button', {class: 'main'}, 'Run');
-    #stop = element('button', {type: 'button', disabled: true, click: () => this.#halt()}, 'Stop');
-    #said = element('p', {class: 'said', role: 'status'});
-    #slider = element('input', {type: 'range', min: '0', value: '0', input: () => this.#fold?.show(Number(this.#slider.value))});
-    #at = element('output', {});
-    #sliderField = element('div', {class: 'slider', hidden: true}, field('Events applied', this.#slider), this.#at);
-    #result = element('div', {class: 'result'});
-    #file = element('input', {type: 'file', accept: '.json,application/json', hidden: true, change: () => this.#import()});
+    #stop = element('button', {type: 'button', disabled: true, click: () => this.#result.stop()}, 'Stop');
+    #loadStatus = element('div', {class: 'notes load-status'});
+    #saveStatus = element('div', {class: 'notes save-status', role: 'status'});
+    #file = element('input', {type: 'file', accept: '.json,application/json', hidden: true,
+        change: () => this.#attempt(() => this.#import())});
 
     constructor(session) {
         this.#session = session;
+        this.#result = new StateResult(session, (isRunning) => {
+            this.#run.disabled = isRunning;
+            this.#stop.disabled = !isRunning;
+        });
         this.element = element('div', {class: 'panes state'},
             element('section', {class: 'pane', 'aria-labelledby': 'state-title'},
                 element('h1', {id: 'state-title'}, 'State'),
-                element('form', {class: 'column', submit: (event) => {
+                element('form', {class: 'column', input: () => this.#result.compareWith(this.#inputs()), submit: (event) => {
                     event.preventDefault();
                     this.#start();
                 }},
-                    field('Saved functions and examples', this.#choice),
+                    field('Saved functions and examples', this.#choice), this.#loadStatus,
                     field('Function (state, event) => state', this.#code,
-                        'Events have the same fields as in ESCAN replies. JSON payloads and metadata are parsed.'),
+                        'Events have the same fields as in ESCAN replies. JSON payloads and metadata are parsed, with BigInt for integers beyond 2⁵³. Other arithmetic is floating-point.'),
                     element('div', {class: 'fields'}, field('Source', this.#scope), this.#idField),
                     element('div', {class: 'fields'}, this.#times.fields), this.#times.spans,
                     element('div', {class: 'line'},
                         element('span', {class: 'buttons'}, this.#run, this.#stop),
                         element('span', {class: 'buttons'},
-                            element('button', {type: 'button', click: () => this.#save()}, 'Save'),
-                            element('button', {type: 'button', click: () => this.#export()}, 'Export'),
+                            element('button', {type: 'button', click: () => this.#attempt(() => this.#save())}, 'Save'),
+                            element('button', {type: 'button', click: () => this.#attempt(() => this.#export())}, 'Export'),
                             element('button', {type: 'button', click: () => this.#file.click()}, 'Import'))),
-                    this.#file)),
-            element('section', {class: 'pane', 'aria-label': 'Result'}, this.#said, this.#sliderField, this.#result));
-        this.#result.append(emptiness('Nothing computed yet',
-            element('p', {}, 'Run a function to compute a state from the events.')));
+                    this.#saveStatus, this.#file)),
+            this.#result.element);
         this.#list();
         void this.#loadSaved();
     }
@@ -84,13 +82,15 @@ export class StateView {
         this.#times.show(Object.fromEntries(options));
         set(this.#code, options.get('code') ?? usual(scope).code);
         this.#mark();
+        this.#result.compareWith(this.#inputs());
         if (options.has('run')) {
             this.#start();
         }
     }
 
     close() {
-        this.#fold?.stop();
+        this.#isClosed = true;
+        this.#result.close();
     }
 
     #list() {
@@ -106,10 +106,15 @@ export class StateView {
 
     async #loadSaved() {
         try {
-            this.#folds = [...EXAMPLES, ...await savedFolds(this.#session)];
+            const {folds, invalid} = await savedFolds(this.#session);
+            this.#folds = [...EXAMPLES, ...folds.values()];
             this.#list();
+            this.#loadStatus.replaceChildren(...invalid === 0 ? []
+                : [element('small', {}, `${counted(invalid, 'saved function is', 'saved functions are')} invalid and not listed.`)]);
         } catch (problem) {
-            this.#said.replaceChildren(failure(problem));
+            const report = failure(problem, () => this.#loadSaved());
+            report.firstChild.prepend('The saved functions are not listed. ');
+            this.#loadStatus.replaceChildren(report);
         }
     }
 
@@ -134,102 +139,87 @@ export class StateView {
         this.#idField.hidden = this.#scope.value === 'all';
         this.#mark();
         const code = this.#code.value === usual(this.#scope.value).code ? null : this.#code.value;
-        if (this.#idField.hidden || this.#id.value) {
+        this.#result.compareWith(this.#inputs());
+        if (!this.#isClosed && !this.#missingInput()) {
             slip(changed(this.#place, {...scope, code, run: null}));
         }
     }
 
-    #start() {
-        this.#remember();
-        this.#fold?.stop();
-        this.#run.disabled = true;
-        this.#stop.disabled = false;
-        this.#sliderField.hidden = true;
-        this.#result.replaceChildren();
-        this.#said.textContent = 'Reading …';
-        const began = performance.now();
-        const fold = new Fold({
-            onRead: (read) => this.#said.textContent = `${counted(read, 'event')} …`,
-            onState: (state) => this.#show(state),
-            onProblem: (problem) => this.#fail(problem),
-        });
-        this.#fold = fold;
-        void fold.run(this.#session, this.#code.value, this.#scopeNow()).then((length) => {
-            this.#slider.max = String(length);
-            this.#slider.value = String(length);
-            this.#began = began;
-        });
+    #inputs() {
+        return {code: this.#code.value, scope: this.#scopeNow()};
     }
 
-    #show({state, at, time: millis}) {
-        this.#ready();
-        if (this.#began !== null) {
-            this.#said.textContent = `${counted(at, 'event')} in ${((performance.now() - this.#began) / 1000).toFixed(1)} s`;
-            this.#began = null;
+    /** The first required field that is empty, and the request to fill it in. */
+    #missingInput() {
+        if (this.#code.value.trim() === '') {
+            return {input: this.#code, request: 'Enter a function.'};
         }
-        this.#sliderField.hidden = this.#slider.max === '0';
-        this.#at.textContent = at === 0 ? 'before the first event' : `${count(at)}, at ${time(millis)}`;
-        this.#slider.setAttribute('aria-valuetext', this.#at.textContent);
-        const table = stateTable(state);
-        this.#result.replaceChildren(table ?? (state === undefined
-            ? emptiness('No events', element('p', {}, 'No events match. Check the stream ID and the time range.'))
-            : tree(state)));
+        if (this.#scope.value !== 'all' && this.#id.value === '') {
+            return {input: this.#id, request: this.#scope.value === 'stream' ? 'Enter a stream ID.' : 'Enter a prefix, or select All streams.'};
+        }
+        return null;
     }
 
-    #ready() {
-        this.#run.disabled = false;
-        this.#stop.disabled = true;
+    #start() {
+        const missing = this.#missingInput();
+        if (missing) {
+            this.#result.ask(missing.request);
+            missing.input.focus();
+            return;
+        }
+        this.#remember();
+        void this.#result.run(this.#inputs());
     }
 
-    #halt() {
-        this.#fold?.stop();
-        this.#ready();
-        this.#said.textContent = 'Stopped.';
-    }
-
-    #fail({message, line, event}) {
-        this.#ready();
-        this.#said.textContent = '';
-        this.#result.replaceChildren(element('div', {class: 'problem', role: 'alert'},
-            element('p', {}, message, line ? `, in line ${line}` : ''),
-            event && element('a', {href: placeOfEvent(event)},
-                `${event.stream_id}, version ${event.stream_version}`)));
+    /** Runs an action of the buttons Save, Export and Import, and shows its failure. */
+    async #attempt(action) {
+        this.#saveStatus.replaceChildren();
+        try {
+            await action();
+        } catch (problem) {
+            this.#saveStatus.replaceChildren(failure(problem));
+        }
     }
 
     async #save() {
-        const name = prompt('Name of the function');
-        if (!name) {
+        const code = this.#code.value;
+        if (code.trim() === '') {
+            throw new Error('Enter a function.');
+        }
+        const name = prompt('Name of the function')?.trim();
+        if (name === '') {
+            throw new Error('The function was not saved. Enter a name.');
+        }
+        if (name) {
+            await this.#keep([{name, code}]);
+        }
+    }
+
+    /** @param approved saved functions that the user has agreed to replace */
+    async #keep(folds, approved = []) {
+        const replaced = await saveFolds(this.#session, folds, approved);
+        await this.#loadSaved();
+        if (replaced.length === 0) {
+            this.#saveStatus.replaceChildren(element('small', {},
+                `${counted(folds.length, 'function')} saved on the server, where other users can load saved functions.`));
             return;
         }
-        await this.#keep([{name, code: this.#code.value}]);
+        const parts = replaced.flatMap(({name, code}) => [
+            element('p', {}, 'A different function is already saved as ', named(name), ':'), element('pre', {}, code)]);
+        new Question(parts, () => this.#keep(folds, replaced))
+            .show(`Replace the saved ${replaced.length === 1 ? 'function' : 'functions'}?`, 'Replace');
     }
 
-    async #keep(folds) {
-        try {
-            for (const fold of folds) {
-                await saveFold(this.#session, fold);
-            }
-            await this.#loadSaved();
-            this.#said.textContent = `${counted(folds.length, 'function')} saved on the server, where other users can load saved functions.`;
-        } catch (problem) {
-            this.#said.replaceChildren(failure(problem));
-        }
-    }
-
-    #export() {
-        const folds = this.#folds.slice(EXAMPLES.length);
-        const all = folds.length ? folds : [{name: 'Not saved', code: this.#code.value}];
+    async #export() {
+        const {folds} = await savedFolds(this.#session);
+        const all = folds.size > 0 ? [...folds.values()] : [{name: 'Not saved', code: this.#code.value}];
         save(new TextEncoder().encode(JSON.stringify(all, null, 2)), 'folds.json');
     }
 
     async #import() {
         const [file] = this.#file.files;
         this.#file.value = '';
-        try {
-            await this.#keep(readFolds(await file.text()));
-        } catch (problem) {
-            this.#said.replaceChildren(failure(problem));
-        }
+        await this.#keep(readFolds(await file.bytes()));
     }
 }
 
