@@ -86,7 +86,10 @@ final class StoreComparisonCheck {
             }
         }
         for (StreamMatch match : comparison.matches()) {
-            if (match.isRenumbered() && comparison.conflictOf(match) == null) {
+            boolean keepsVersions =
+                    !job.options().ignoresVersions()
+                            || comparison.isTrimmedInSource(match.stream());
+            if (keepsVersions && match.isRenumbered() && comparison.conflictOf(match) == null) {
                 renumbered.add(match.stream());
             }
         }

@@ -137,7 +137,7 @@ final class StreamComparison {
     }
 
     /** Such a stream is compared even with {@code --ignore-versions}, to find what it has lost. */
-    private boolean isTrimmedInSource(StreamRef stream) {
+    boolean isTrimmedInSource(StreamRef stream) {
         return job.prescan().trims().byStream().containsKey(stream);
     }
 

@@ -140,10 +140,7 @@ final class DumpCommand extends AbstractDataDirectoryCommand {
 
     private SegmentFramePrinter printerTo(PrintWriter out) throws IOException {
         if (forImport) {
-            return new ImportFormatPrinter(
-                    out,
-                    /* isOfStream= */ stream != null,
-                    /* omitsEvents= */ stream != null || from > 0);
+            return new ImportFormatPrinter(out, /* isOfStream= */ stream != null);
         }
         return json ? new JsonFramePrinter(out) : new TextFramePrinter(out);
     }

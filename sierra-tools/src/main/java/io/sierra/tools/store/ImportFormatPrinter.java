@@ -26,25 +26,17 @@ import java.util.Map;
 final class ImportFormatPrinter implements SegmentFramePrinter {
     private final EventLineWriter writer;
     private final boolean isOfStream;
-    private final boolean omitsEvents;
 
     /** The tombstones that wait for the ids of their events, in order and by erased stream. */
     private final List<ErasureLineWriter> erasures = new ArrayList<>();
 
     private final Map<StreamId, List<ErasureLineWriter>> erasuresByStream = new HashMap<>();
 
-    /**
-     * Creates a printer.
-     *
-     * @param omitsEvents true if the dump may have a tombstone without the events that it erases
-     */
-    ImportFormatPrinter(PrintWriter out, boolean isOfStream, boolean omitsEvents)
-            throws IOException {
+    ImportFormatPrinter(PrintWriter out, boolean isOfStream) throws IOException {
         this.writer =
                 new EventLineWriter(
                         JsonPayloads.FACTORY.createGenerator(out), /* embedsAllJson= */ false);
         this.isOfStream = isOfStream;
-        this.omitsEvents = omitsEvents;
     }
 
     @Override
@@ -63,7 +55,7 @@ final class ImportFormatPrinter implements SegmentFramePrinter {
                             frame.streamVersion(),
                             frame.partitionId(),
                             frame.partitionSequence());
-            ErasureLineWriter erasure = omitsEvents ? ErasureLineWriter.of(event, writer) : null;
+            ErasureLineWriter erasure = ErasureLineWriter.of(event, writer);
             if (erasure == null) {
                 writer.write(event);
                 writer.flush();
