@@ -1,63 +1,34 @@
-import {beginningOf, contains, eventOf} from './events.js';
-import {text} from './resp.js';
+import {isCorrelated} from './correlation.js';
+import {beginningOf, withText} from './events.js';
+import {Subscription} from './subscription.js';
 import {isListed} from './system-streams.js';
-
-/** Events on their way. More come when these were taken. */
-const WINDOW = 2000;
 
 /** New events of all streams that fit, as they come. */
 export class Arrivals {
     #connection;
-    #subscription;
-    #lastCursor = -1;
-    #waiting = [];
-    #isEnded = false;
+    #scope;
 
     /** The sequence of the first one, by partition. */
     #first = new Map();
-
-    constructor(connection) {
-        this.#connection = connection;
-    }
+    subscription;
 
     /**
-     * Subscribes; whatever is stored from then on comes. The connection closes with them.
-     *
-     * @param scope the beginning of ids, names, and a text to be found
-     * @param isKnown whether an event was read by other means and is not to come
+     * @param scope that of a History
      * @param onEnd told why there will be no more
      */
-    static async begin(connection, {prefix, names, find, system}, isKnown, onEnd) {
-        const isSkipped = (event) => isKnown(event) || !isListed(event.stream_id, {system, prefix});
-        const arrivals = new Arrivals(connection);
-        connection.addEventListener('push', ({detail: [kind, , cursor, event]}) => {
-            if (kind === 'message') {
-                arrivals.#add(cursor, eventOf(event), find, isSkipped);
-            } else if (kind === 'error') {
-                arrivals.#end(text(cursor), onEnd);
-            }
-        });
-        connection.addEventListener('close', () => arrivals.#end('The connection was lost.', onEnd));
-        const filters = [...names.length ? ['NAMES', names.length, ...names] : [], ...prefix ? ['STREAMPREFIX', prefix] : []];
-        arrivals.#subscription = await connection.call('EPSUB', '*', 'WINDOW', WINDOW, ...filters.length ? ['WITH', ...filters] : []);
-        return arrivals;
-    }
-
-    #add(cursor, event, find, isKnown) {
-        this.#lastCursor = cursor;
-        if (!isKnown(event) && (!find || contains(event, find))) {
+    constructor(connection, scope, onEnd) {
+        this.#connection = connection;
+        this.#scope = scope;
+        this.subscription = new Subscription(connection, (event) => {
             if (!this.#first.has(event.partition_id)) {
                 this.#first.set(event.partition_id, event.partition_sequence);
             }
-            this.#waiting.push(beginningOf(event));
-        }
+        }, onEnd);
     }
 
-    #end(reason, onEnd) {
-        if (!this.#isEnded) {
-            this.close();
-            onEnd(reason);
-        }
+    /** Subscribes; whatever is stored from then on comes. */
+    start() {
+        return this.subscription.start('*', this.#scope);
     }
 
     /** Whether an event of this position has come, or will. */
@@ -66,18 +37,16 @@ export class Arrivals {
     }
 
     /** Takes those that wait, and lets as many others come: never more than the page can bear. */
-    take() {
-        if (this.#lastCursor >= 0) {
-            this.#connection.call('EACK', this.#subscription, this.#lastCursor).catch(() => {
-                // The end of the connection is told of by itself.
-            });
-            this.#lastCursor = -1;
-        }
-        return this.#waiting.splice(0);
+    async take() {
+        const {find} = this.#scope;
+        const events = this.subscription.take().filter((event) => this.#fits(event));
+        return (find ? await withText(this.#connection, events, find) : events).map(beginningOf);
     }
 
-    close() {
-        this.#isEnded = true;
-        this.#connection.close();
+    #fits(event) {
+        const {since, until, correlation} = this.#scope;
+        return isListed(event.stream_id, this.#scope)
+            && event.timestamp >= (since ?? 0) && event.timestamp <= (until ?? Infinity)
+            && (!correlation || isCorrelated(event, correlation));
     }
 }

@@ -1,8 +1,8 @@
 import {ServerError, text} from './resp.js';
 import {isListed} from './system-streams.js';
+import {RETRY_MILLIS} from './timeouts.js';
 
 const PAGE = 1000;
-const RETRY_MILLIS = 1000;
 
 /** So many can be put into another order than that of their names. */
 export const MOST_SORTED = 200_000;
@@ -28,6 +28,9 @@ export class Catalogue {
 
     /** Streams that were looked at. */
     read = 0;
+
+    /** When the reading began. */
+    time = Date.now();
 
     constructor(session, find, system) {
         this.#session = session;
@@ -73,6 +76,20 @@ export class Catalogue {
             this.hasMore = true;
             this.#last = null;
         }
+    }
+
+    /** Whether it is complete, and cheap to read again. */
+    get isSmall() {
+        return !this.hasMore && this.read <= PAGE;
+    }
+
+    /** The same streams as they are now; for a small one only. */
+    async again() {
+        const catalogue = new Catalogue(this.#session, this.#find, this.#system);
+        while (catalogue.hasMore && catalogue.read <= PAGE) {
+            await catalogue.more();
+        }
+        return catalogue;
     }
 
     /**

@@ -51,10 +51,12 @@ export function contentPart(name, start, lengthBytes, load, file) {
         const rest = isWhole ? [] : [element('p', {class: 'line said'}, `Showing the first ${size(length)} of ${size(lengthBytes)}.`,
             length < LONGEST_BYTES ? element('button', {type: 'button', click: withWhole(() => show(LONGEST_BYTES))},
                 lengthBytes <= LONGEST_BYTES ? 'Show all' : `Show ${size(LONGEST_BYTES)}`) : ' Download it to see the rest.')];
+        const restOfHex = length <= BEGINNING_BYTES ? rest
+            : [element('p', {class: 'said'}, `Showing the first ${size(BEGINNING_BYTES)} of ${size(lengthBytes)}. Download it to see the rest.`)];
         const buttons = Object.entries(kinds).filter(([, make]) => make).map(([kind, make]) =>
             element('button', {type: 'button', 'aria-pressed': 'false', click: ({currentTarget}) => {
                 buttons.forEach((button) => button.setAttribute('aria-pressed', String(button === currentTarget)));
-                body.replaceChildren(make(), ...rest);
+                body.replaceChildren(make(), ...kind === 'Hex' ? restOfHex : rest);
             }}, kind));
         views.replaceChildren(...buttons);
         buttons[0].click();

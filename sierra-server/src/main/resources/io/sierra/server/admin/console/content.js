@@ -6,6 +6,10 @@ const BRACE = 123;
 /** Longer ones are not read for a preview. */
 const MOST_READ = 16 << 10;
 
+/** A preview shows so many fields of an object, or bytes of binary data. */
+const MOST_FIELDS = 12;
+const MOST_HEX = 32;
+
 /** Other characters of this kind are not in texts. */
 const UNPRINTABLE = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 
@@ -63,14 +67,20 @@ export function contentOf(bytes) {
 /** The beginning in one line; of an object what it says, with names only for what has none of its own. */
 export function preview(bytes, length = 200) {
     const {value} = bytes.length < MOST_READ && bytes[0] === BRACE ? contentOf(bytes) : {};
-    if (value) {
-        return Object.entries(value).slice(0, 12).map(([key, part]) =>
-            alone(typeof part === 'string' ? short(part) : `${key}: ${short(part)}`)).join(' · ');
+    const entries = Object.entries(value ?? {});
+    if (entries.length > 0) {
+        const parts = entries.slice(0, MOST_FIELDS).map(([key, part]) => alone(typeof part === 'string' ? short(part) : `${key}: ${short(part)}`));
+        return [...parts, ...entries.length > MOST_FIELDS ? ['…'] : []].join(' · ');
     }
     const start = bytes.subarray(0, length);
     // A character may be cut at the end.
     const text = new TextDecoder().decode(start, {stream: true});
-    return UNPRINTABLE.test(text) || text.includes('\ufffd') ? hex(start.subarray(0, 32)) : text.replace(/\s+/g, ' ');
+    return UNPRINTABLE.test(text) || text.includes('\ufffd') ? marked(hex(start.subarray(0, MOST_HEX)), bytes.length > MOST_HEX)
+        : marked(text.replace(/\s+/g, ' '), bytes.length > length);
+}
+
+function marked(text, isShortened) {
+    return isShortened ? `${text}…` : text;
 }
 
 /** The text, isolated from the rest of its line if that would be turned. */
@@ -81,7 +91,8 @@ function alone(text) {
 /** Ids are long, and their beginnings tell them apart. */
 function short(value) {
     const text = typeof value === 'string' ? value : JSON.stringify(value);
-    return /^[0-9a-f-]{20,}$/i.test(text) ? `${text.slice(0, 8)}…` : text.slice(0, 120);
+    const length = typeof value === 'string' && /^[0-9a-f-]{20,}$/i.test(text) ? 8 : 120;
+    return marked(text.slice(0, length), text.length > length);
 }
 
 export function hex(bytes) {

@@ -1,5 +1,14 @@
-import {element, failure, field} from './dom.js';
+import {announce, element, failure, field} from './dom.js';
+import {explain} from './errors.js';
 import {counted} from './text.js';
+
+/** What an erasure removes when, as in docs/operate/gdpr.md. */
+const STAGES = [
+    'As soon as you confirm, clients can no longer read the data, except with local reads on an unreachable node. You cannot undo this.',
+    'Data files keep the data until compaction has finished, by default after about an hour. A node that is down compacts after it restarts.',
+    'Existing backups, exports, and copies in read models or other systems keep the data until you remove them.',
+    'Stream IDs, event names, event IDs, timestamps and versions are never erased.',
+];
 
 /** Erases events for good. Who may not do that does not see the button. */
 export class EraseButton {
@@ -12,7 +21,7 @@ export class EraseButton {
         this.#session = session;
         this.#onErased = onErased;
         this.element = element('button', {type: 'button', class: 'erase', hidden: true,
-            click: () => this.#ask().catch((problem) => this.element.after(failure(problem)))}, name);
+            click: () => this.#ask().catch((problem) => announce(explain(problem), true))}, name);
     }
 
     /**
@@ -66,8 +75,9 @@ export class EraseButton {
             element('form', {class: 'column', submit},
                 element('h2', {id: 'erase-title'}, `Permanently erase ${subject}?`),
                 element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)),
-                    `, ${scope}, will be erased and cannot be recovered. Timestamps, event names and versions are kept.`),
-                element('p', {}, 'Snapshots are erased too.'), field('Type the stream ID to confirm', typed), said,
+                    `, ${scope}, will be erased. Snapshots are erased too.`),
+                element('ul', {class: 'stages'}, STAGES.map((stage) => element('li', {}, stage))),
+                field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));
         document.body.append(dialog);

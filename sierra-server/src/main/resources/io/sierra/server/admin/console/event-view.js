@@ -1,11 +1,12 @@
 import {agoElement} from './ago.js';
 import {Comparison, LONGEST_BYTES} from './comparison.js';
 import {contentPart} from './content-part.js';
-import {contentOf} from './content.js';
 import {copyButton, redisCli} from './copy.js';
+import {idsOf} from './correlation.js';
 import {element, failure} from './dom.js';
 import {EraseButton} from './erase-button.js';
 import {eventById, isErased, pageOf, titleOf, transactionOf} from './events.js';
+import {GapNotice} from './gap-notice.js';
 import {address, changed} from './place.js';
 import {failureNotices} from './set-aside.js';
 import {counted, isRecent, time} from './text.js';
@@ -22,12 +23,29 @@ export class EventView {
     #content = element('div', {class: 'body'});
     #back = element('a', {class: 'back'}, 'All events');
     #erase;
+    #gap;
+    #deletions = null;
 
-    /** @param onErased told when the event was erased here */
-    constructor(session, onErased) {
+    /** Identifies the current load, so that late replies to an earlier one are ignored. */
+    #run = null;
+
+    /** @param onChanged told when the stream has to be read again */
+    constructor(session, onChanged) {
         this.#session = session;
-        this.#erase = new EraseButton(session, 'Erase …', onErased);
-        this.element = element('section', {class: 'pane event', tabindex: '-1', 'aria-label': 'Event'}, this.#back, this.#content);
+        this.#erase = new EraseButton(session, 'Erase …', onChanged);
+        this.#gap = new GapNotice(onChanged);
+        this.element = element('section', {class: 'pane event', tabindex: '-1', 'aria-label': 'Event'},
+            this.#back, this.#gap.element, this.#content);
+    }
+
+    /** Takes the Deletions of another stream, or null; the next {@link update} reads the event again. */
+    follow(deletions) {
+        this.#shown = undefined;
+        this.#deletions = deletions;
+        this.#gap.show(null);
+        deletions?.addEventListener('gap', () => this.#gap.show(deletions.gap));
+        // Any deletion in the stream counts, because the comparison shows a second event.
+        deletions?.addEventListener('deletion', () => this.#reload());
     }
 
     update(place) {
@@ -35,46 +53,47 @@ export class EventView {
         const version = place.options.get('event');
         const key = place.options.get('key');
         this.#back.href = changed(place, {event: null});
-        const wanted = version === null ? null : JSON.stringify([place.item, version, key]);
+        const wanted = version === null || place.item === null ? null : JSON.stringify([place.item, version, key]);
         if (wanted !== this.#shown) {
             this.#shown = wanted;
-            this.#content.replaceChildren();
-            if (wanted !== null) {
-                void this.#load(place.item, Number(version), key, wanted);
-            }
+            this.#reload();
         }
     }
 
-    /** Reads the event again. */
-    refresh() {
-        this.#shown = null;
-        this.update(this.#place);
+    #reload() {
+        this.#run = Symbol('load');
+        this.#content.replaceChildren();
+        if (this.#shown !== null) {
+            void this.#load(this.#place.item, Number(this.#place.options.get('event')), this.#place.options.get('key'));
+        }
     }
 
-    async #load(stream, version, key, wanted) {
+    async #load(stream, version, key) {
+        const mine = this.#run;
         try {
+            await this.#deletions.ready;
             const page = await pageOf(this.#session, stream,
                 {newestFirst: true, from: version, count: 1, key, filter: {preview: LONGEST_BYTES}});
-            if (wanted !== this.#shown) {
+            if (mine !== this.#run) {
                 return;
             }
             const [event] = page.events;
             if (event?.stream_version !== version) {
-                throw new Error(`The stream has no version ${version}.`);
+                throw new Error(`The stream has no version ${version}. The event was deleted, or never existed.`);
             }
             this.#show(event);
             const header = this.#content.firstChild;
-            const together = await transactionOf(this.#session, event);
-            if (wanted === this.#shown && together.length > 1) {
-                this.#content.append(this.#transaction(event, together));
+            const transaction = await transactionOf(this.#session, event);
+            if (mine === this.#run && transaction.events.length > 1) {
+                this.#content.append(this.#transaction(event, transaction));
             }
             const notices = await failureNotices(this.#session, event);
             if (header.isConnected) {
                 header.after(...notices);
             }
         } catch (problem) {
-            if (wanted === this.#shown) {
-                this.#content.replaceChildren(failure(problem, () => this.#load(stream, version, key, wanted)));
+            if (mine === this.#run) {
+                this.#content.append(failure(problem, () => this.#reload()));
             }
         }
     }
@@ -84,6 +103,9 @@ export class EventView {
         const connection = await this.#session.another();
         try {
             const {events: [event]} = await pageOf(connection, stream, {from: version, to: version, count: 1, key});
+            if (!event || isErased(event)) {
+                throw new Error('The event has been erased or deleted.');
+            }
             return event;
         } finally {
             connection.close();
@@ -116,12 +138,11 @@ export class EventView {
 
     /** Metadata often names the event that this one came of, and what all events of one cause have in common. */
     #links(event) {
-        const metadata = contentOf(event.metadata);
-        const links = Object.entries(metadata.value ?? {}).flatMap(([name, id]) => {
-            const kind = typeof id === 'string' && id ? name.replace(/[$_]/g, '').toLowerCase() : '';
-            return kind === 'causationid' && UUID.test(id) && id !== event.event_id ? [[name, id, () => this.#follow(id)]]
-                : kind === 'correlationid' ? [[name, `events with ${id}`, () => this.#correlated(id, event)]] : [];
-        });
+        const links = [
+            ...idsOf(event, 'correlationid').map(([name, id]) => [name, `events with ${id}`, () => this.#correlated(id, event)]),
+            ...idsOf(event, 'causationid').filter(([, id]) => UUID.test(id) && id !== event.event_id)
+                .map(([name, id]) => [name, id, () => this.#follow(id)]),
+        ];
         return links.length > 0 ? element('ul', {class: 'links', 'aria-label': 'Related events'},
             links.map(([name, title, go]) => element('li', {}, `${name}: `,
                 element('button', {type: 'button', class: 'link', click: ({currentTarget: button}) =>
@@ -131,7 +152,7 @@ export class EventView {
     async #follow(id) {
         const event = await eventById(this.#session, id);
         if (!event) {
-            throw new Error('No event has this ID.');
+            throw new Error('No event that you can read has this ID.');
         }
         location.hash = placeOfEvent(event);
     }
@@ -141,7 +162,7 @@ export class EventView {
         const first = UUID.test(id) ? await eventById(this.#session, id) : null;
         const range = first ? {since: Math.min(first.timestamp, event.timestamp)}
             : {since: Math.max(0, event.timestamp - HOUR_MILLIS), until: event.timestamp + HOUR_MILLIS};
-        location.hash = address('events', null, {find: id, direction: 'oldest', ...range});
+        location.hash = address('events', null, {correlation: id, direction: 'oldest', ...range});
     }
 
     #facts(event) {
@@ -156,9 +177,9 @@ export class EventView {
                 element('a', {href: here({to: event.stream_version})}, 'Events up to this version')));
     }
 
-    #transaction(event, together) {
+    #transaction(event, {events: together, mayHaveMore}) {
         return element('details', {class: 'part', open: true},
-            element('summary', {}, `Transaction of ${counted(together.length, 'event')}`),
+            element('summary', {}, `Transaction of ${mayHaveMore ? 'at least ' : ''}${counted(together.length, 'event')}`),
             element('ol', {class: 'transaction'}, together.map((one) => element('li', {},
                 element('a', {href: placeOfEvent(one), 'aria-current': one.event_id === event.event_id ? 'true' : null},
                     element('bdi', {}, one.stream_id), ' · ', element('bdi', {}, titleOf(one)))))));

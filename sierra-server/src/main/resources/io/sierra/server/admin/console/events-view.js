@@ -1,36 +1,27 @@
-import {Arrivals} from './arrivals.js';
 import {copyButton, quoted, redisCli} from './copy.js';
 import {preview} from './content.js';
-import {calmly, element, failure, field} from './dom.js';
+import {calmly, element, field} from './dom.js';
+import {EventList} from './event-list.js';
 import {placeOfEvent} from './event-view.js';
 import {isErased, titleOf} from './events.js';
-import {History} from './history.js';
+import {GapNotice} from './gap-notice.js';
 import {changed, slip} from './place.js';
-import {SystemStreamsToggle} from './system-streams.js';
+import {named} from './question.js';
+import {isListed, SystemStreamsToggle} from './system-streams.js';
 import {clock, count, counted, time} from './text.js';
 import {TimeRange} from './time-field.js';
 import {VirtualList} from './virtual-list.js';
 
-/** Stored events that are read when somebody comes to the end of the list. */
-const PAGE = 100;
-
-/** New events that are kept; the stored ones make room for them. */
-const MOST_NEW = 10_000;
-const DRAW_MILLIS = 200;
+/** Subscriptions deliver these system streams only if the prefix selects them. */
+const UNFOLLOWED = ['$pending-', '$deadline-'];
 
 /** The events of all streams, the newest first, and each new one as it comes. */
 export class EventsView {
     #session;
     #place = null;
     #wanted = null;
-    #connection = null;
-    #history = null;
-    #arrivals = null;
-    #new = [];
-    #isReading = false;
-    #isStopped = false;
+    #events = null;
     #isPaused = false;
-    #timer = null;
     #prefix = searchField('e.g. user-', () => this.#filter());
     #names = searchField('e.g. Placed Paid', () => this.#filter());
     #find = searchField('text in any field', () => this.#filter());
@@ -38,11 +29,16 @@ export class EventsView {
     #system = new SystemStreamsToggle(() => this.#filter());
     #direction = element('button', {type: 'button', click: () => this.#turn()});
     #pause = element('button', {type: 'button', 'aria-pressed': 'false', click: () => this.#halt()}, 'Pause');
-    #search = element('button', {type: 'button', hidden: true, click: () => this.#stopOrGoOn()}, 'Stop');
-    #command = copyButton('Copy as redis-cli command', () => this.#asCommand());
+    #search = element('button', {type: 'button', hidden: true, click: () => this.#events.toggleSearch()}, 'Stop');
+    #command = copyButton('Copy as redis-cli command', () => this.#asCommand(),
+        {title: 'The command has no end time, and grep only approximates the filters.'});
     #said = element('p', {class: 'said', role: 'status'});
     #range = element('p', {class: 'range', hidden: true});
-    #list = new VirtualList({name: 'Events', rowHeight: 58, row: (index) => this.#row(index), onEnd: () => this.#more()});
+    #correlation = element('p', {class: 'range correlation', hidden: true});
+    #unfollowed = element('p', {class: 'range', hidden: true},
+        `New records of ${UNFOLLOWED.join(' and ')} streams appear live only with one of these prefixes.`);
+    #gap = new GapNotice(() => this.reload());
+    #list = new VirtualList({name: 'Events', rowHeight: 58, row: (index) => this.#row(index), onEnd: () => this.#events?.more()});
 
     constructor(session) {
         this.#session = session;
@@ -51,7 +47,7 @@ export class EventsView {
             element('form', {role: 'search', submit: (event) => event.preventDefault()},
                 field('Contains', this.#find), field('Stream prefix', this.#prefix), field('Event names', this.#names),
                 this.#times.fields),
-            this.#range,
+            this.#range, this.#correlation, this.#unfollowed, this.#gap.element,
             element('div', {class: 'line'}, this.#said,
                 element('span', {class: 'buttons'}, this.#system.element, this.#search, this.#pause, this.#direction, this.#command)),
             this.#list.element);
@@ -67,7 +63,7 @@ export class EventsView {
         }
         this.#wanted = wanted;
         for (const [input, value] of [[this.#prefix, options.prefix], [this.#names, options.names], [this.#find, options.find]]) {
-            if (document.activeElement !== input) {
+            if (input.value !== (value ?? '')) {
                 input.value = value ?? '';
             }
         }
@@ -76,189 +72,147 @@ export class EventsView {
         this.#direction.textContent = options.direction === 'oldest' ? 'Oldest first ↑' : 'Newest first ↓';
         const scope = this.#scope(options);
         this.#showRange(scope);
-        void this.#load(scope);
+        this.#showCorrelation(scope);
+        this.#unfollowed.hidden = !UNFOLLOWED.some((id) => id.startsWith(scope.prefix ?? '') && id !== scope.prefix && isListed(id, scope));
+        this.#load(scope);
+    }
+
+    /** Reads the events again. */
+    reload() {
+        this.#load(this.#scope(Object.fromEntries(this.#place.options)));
     }
 
     /** States the time range of a text search, because more matches may lie outside the range. */
-    #showRange({find, since, until}) {
+    #showRange({find, correlation, since, until}) {
         const bounds = [...since === null ? [] : [`from ${time(since)}`], ...until === null ? [] : [`until ${time(until)}`]];
-        this.#range.hidden = !find || bounds.length === 0;
+        this.#range.hidden = !(find || correlation) || bounds.length === 0;
         this.#range.replaceChildren(`This search covers only the events ${bounds.join(' ')}. `,
             element('a', {href: changed(this.#place, {since: null, until: null})}, 'Search all history'));
     }
 
-    #scope({prefix, names, find, since, until, direction, system}) {
+    #showCorrelation({correlation}) {
+        this.#correlation.hidden = !correlation;
+        this.#correlation.replaceChildren('Only events with the correlation ID ', named(correlation), ' are shown. ',
+            element('a', {href: changed(this.#place, {correlation: null})}, 'Remove this filter'));
+    }
+
+    #scope({prefix, names, find, correlation, since, until, direction, system}) {
         const number = (value) => value === undefined ? null : Number(value);
-        return {prefix, find, names: (names ?? '').split(/[\s,]+/).filter(Boolean), since: number(since), until: number(until),
+        return {prefix, find, correlation, names: (names ?? '').split(/[\s,]+/).filter(Boolean), since: number(since), until: number(until),
             newestFirst: direction !== 'oldest', system};
     }
 
     close() {
-        this.#wanted = null;
-        this.#end();
-    }
-
-    #end() {
-        clearInterval(this.#timer);
-        this.#history?.stop();
-        this.#arrivals?.close();
-        this.#connection?.close();
-        this.#history = null;
-        this.#arrivals = null;
-        this.#connection = null;
+        this.#events?.close();
     }
 
     #filter() {
-        slip(changed(this.#place, {prefix: this.#prefix.value, names: this.#names.value, find: this.#find.value,
-            system: this.#system.value, ...this.#times.options}));
+        // The user may have left the view since the last key.
+        if (this.element.isConnected) {
+            slip(changed(this.#place, {prefix: this.#prefix.value, names: this.#names.value, find: this.#find.value,
+                system: this.#system.value, ...this.#times.options}));
+        }
     }
 
     #turn() {
         slip(changed(this.#place, {direction: this.#place.options.get('direction') === 'oldest' ? null : 'oldest'}));
     }
 
-    async #load(scope) {
-        const wanted = this.#wanted;
-        this.#end();
-        // It opens while the page is laid out.
-        const opening = this.#session.another();
-        this.#new = [];
-        this.#isReading = false;
-        this.#isStopped = false;
+    #load(scope) {
+        this.#events?.close();
+        this.#events = new EventList(this.#session, scope, (change) => this.#show(change));
+        this.#events.isPaused = this.#isPaused;
         this.#list.toTop();
-        this.#list.show(0);
-        this.#said.textContent = 'Loading …';
-        // New events come at the top, and have no end.
-        const isFollowing = scope.newestFirst && scope.until === null;
-        this.#pause.hidden = !isFollowing;
-        try {
-            const connection = await opening;
-            if (wanted !== this.#wanted) {
-                connection.close();
-                return;
-            }
-            this.#connection = connection;
-            // Before anything is read, so that no event is missed in between.
-            const arrivals = isFollowing ? await Arrivals.begin(connection, scope,
-                (event) => this.#history?.has(event) ?? false, (reason) => wanted === this.#wanted && this.#fail(reason)) : null;
-            if (wanted !== this.#wanted) {
-                return;
-            }
-            this.#arrivals = arrivals;
-            this.#history = new History(connection, scope, (event) => arrivals?.has(event) ?? false);
-            if (arrivals) {
-                this.#timer = setInterval(() => this.#draw(), DRAW_MILLIS);
-            }
-            await this.#more();
-        } catch (problem) {
-            if (wanted === this.#wanted) {
-                this.#fail(problem);
-            }
-        }
-    }
-
-    #fail(problem) {
-        this.#end();
-        this.#search.hidden = true;
-        this.#said.replaceChildren(failure(problem, () => {
-            this.#wanted = null;
-            this.update(this.#place);
-        }));
-    }
-
-    /** Reads older events, or newer ones if the oldest are first. */
-    async #more() {
-        const history = this.#history;
-        if (!history?.hasMore || this.#isReading || this.#isStopped) {
-            return;
-        }
-        this.#isReading = true;
-        try {
-            await history.more(PAGE, () => history === this.#history && this.#show());
-        } catch (problem) {
-            if (history === this.#history) {
-                this.#fail(problem);
-            }
-            return;
-        }
-        if (history === this.#history) {
-            this.#isReading = false;
-            this.#show();
-        }
-    }
-
-    #stopOrGoOn() {
-        this.#isStopped = !this.#isStopped;
-        if (this.#isStopped) {
-            this.#history.stop();
-        }
-        void this.#more();
-    }
-
-    /** Shows what was found further down. */
-    #show() {
-        this.#list.show(this.#new.length + this.#history.events.length, {isChanged: false});
-        this.#tell();
-    }
-
-    #draw() {
-        if (this.#isPaused) {
-            return;
-        }
-        const added = this.#arrivals.take();
-        if (added.length === 0) {
-            return;
-        }
-        this.#new.push(...added);
-        if (this.#new.length > 2 * MOST_NEW) {
-            this.#new.splice(0, this.#new.length - MOST_NEW);
-            this.#history.stop();
-            this.#history.events = [];
-            this.#history.hasMore = false;
-        }
-        this.#list.show(this.#new.length + this.#history.events.length, {added: added.length});
-        this.#tell();
+        this.#show();
     }
 
     #halt() {
         this.#isPaused = !this.#isPaused;
+        this.#events.isPaused = this.#isPaused;
         this.#pause.setAttribute('aria-pressed', String(this.#isPaused));
         this.#pause.textContent = this.#isPaused ? 'Resume' : 'Pause';
-        this.#tell();
+        this.#show({isChanged: false});
     }
 
-    #tell() {
-        const {events, read, reached, hasMore} = this.#history;
-        this.#search.hidden = !(this.#isReading || this.#isStopped) || !hasMore;
-        this.#search.textContent = this.#isStopped ? 'Continue search' : 'Stop';
-        const found = this.#new.length + events.length;
-        this.#said.textContent = this.#isReading || (this.#isStopped && hasMore)
-            ? `${counted(found, 'event')} found, ${count(read)} scanned${reached === null ? '' : `, reached ${time(reached)}`}${this.#isReading ? ' …' : ''}`
-            : [found === 0 ? 'No events yet' : counted(found, 'event'), ...hasMore ? ['scroll for more'] : [],
-                ...this.#isPaused ? ['live updates paused'] : this.#arrivals ? ['updating live'] : []].join(', ');
+    #show(change) {
+        const events = this.#events;
+        this.#list.show(events.length, change);
+        this.#gap.show(events.gap);
+        this.#pause.hidden = !events.isFollowing;
+        this.#search.hidden = events.hasFailed || !isSearching(events);
+        setText(this.#search, events.isStopped ? 'Continue search' : 'Stop');
+        setText(this.#said, statusOf(events));
     }
 
     /** Everything since the first time that is asked for, and what comes, as any client can have it. */
     #asCommand() {
-        const {prefix, names, find, since} = this.#scope(Object.fromEntries(this.#place.options));
+        const {prefix, names, find, correlation, since} = this.#scope(Object.fromEntries(this.#place.options));
         const from = `?from=${since === null ? 0 : new Date(since).toISOString()}`;
         const literalPrefix = prefix?.replace(/[*?[\]\\]/g, '\\$&');
         const command = redisCli(this.#session,
             ...prefix ? ['PSUBSCRIBE', `sierra:stream:${literalPrefix}*${from}`] : ['SUBSCRIBE', `sierra:all${from}`]);
         const ofNames = names.flatMap((name) => ['-e', `"event_name":${JSON.stringify(name)}`]);
-        // A message contains JSON payloads verbatim, and all other text as JSON strings.
-        const ofText = [...new Set(find ? [find, JSON.stringify(find).slice(1, -1)] : [])].flatMap((form) => ['-e', form]);
+        const ofText = (wanted) => spellingsOf(wanted).flatMap((form) => ['-e', form]).map(quoted).join(' ');
         return [command, ...names.length ? [`grep --line-buffered -F ${ofNames.map(quoted).join(' ')}`] : [],
-            ...find ? [`grep --line-buffered -iF ${ofText.map(quoted).join(' ')}`] : []].join(' | ');
+            ...find ? [`grep --line-buffered -iF ${ofText(find)}`] : [],
+            ...correlation ? [`grep --line-buffered -wF ${ofText(correlation)}`] : []].join(' | ');
     }
 
     #row(index) {
-        const event = this.#new.at(-1 - index) ?? this.#history.events[index - this.#new.length];
+        const event = this.#events.at(index);
         return element('a', {class: isErased(event) ? 'row erased' : 'row', href: placeOfEvent(event)},
             element('span', {class: 'line'}, element('strong', {}, element('bdi', {}, event.stream_id)),
                 element('small', {}, element('bdi', {}, titleOf(event)), element('time', {}, clock(event.timestamp)))),
             element('code', {}, isErased(event) ? 'erased' : preview(event.payload)));
     }
+}
+
+function isSearching({history, isReading, isStopped}) {
+    return (isReading || isStopped) && history.hasMore;
+}
+
+function statusOf(events) {
+    const {history, length} = events;
+    if (events.hasFailed) {
+        return '';
+    }
+    if (history === null) {
+        return 'Loading …';
+    }
+    if (isSearching(events)) {
+        const reached = history.reached === null ? '' : `, reached ${time(history.reached)}`;
+        return `${counted(length, 'event')} found, ${count(history.read)} scanned${reached}${events.isReading ? ' …' : ''}`;
+    }
+    return [length === 0 ? 'No events yet' : counted(length, 'event'), ...history.hasMore ? ['scroll for more'] : [],
+        ...events.isTruncated ? ['older events are no longer listed'] : [], freshnessOf(events)].join(', ');
+}
+
+function freshnessOf(events) {
+    const asOf = `as of ${clock(events.time)}`;
+    if (!events.isFollowing) {
+        return asOf;
+    }
+    if (events.isPaused) {
+        return `${asOf}, live updates paused`;
+    }
+    if (!events.isConnected) {
+        return `${asOf}, waiting for the server`;
+    }
+    return events.isBehind ? 'catching up with new events' : 'updating live';
+}
+
+/** A screen reader would announce an unchanged status again. */
+function setText(node, text) {
+    if (node.textContent !== text) {
+        node.textContent = text;
+    }
+}
+
+/** A message contains JSON payloads verbatim, perhaps with escapes for all but ASCII, and other text as JSON strings. */
+function spellingsOf(text) {
+    const json = JSON.stringify(text).slice(1, -1);
+    const ascii = json.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    return [...new Set([text, json, ascii])];
 }
 
 function searchField(placeholder, onChange) {

@@ -20,6 +20,16 @@ export function isErased(event) {
     return event.event_name === '$erased';
 }
 
+/** The event as the server returns it after an erasure. */
+export function asErased(event) {
+    return {...event, event_name: '$erased', erased: event.event_name, payload: new Uint8Array(0), metadata: new Uint8Array(0)};
+}
+
+/** Identifies an event. Event ids are unique only within a partition. */
+export function positionOf(event) {
+    return `${event.partition_id}:${event.partition_sequence}`;
+}
+
 /** The name for people, which an erased event had before. */
 export function titleOf(event) {
     return (event.erased ?? event.event_name) || '(no name)';
@@ -78,27 +88,36 @@ export function partitionPageOf(session, partition, {newestFirst = false, from =
     return scan(session, ['EPSCAN', partition, ...range, 'COUNT', count], newestFirst, {...filter, since: filter?.since ?? 0});
 }
 
-/** Whether the server's CONTAINS finds a text in the event; subscriptions have no such filter. */
-export function contains(event, find) {
-    const wanted = caseless(find);
-    return [event.event_name, event.erased ?? '', event.stream_id, event.event_id, event.payload, event.metadata]
-        .some((part) => caseless(text(part)).includes(wanted));
-}
-
-/** The lower case of İ would be two characters. */
-function caseless(letters) {
-    return letters.replaceAll('İ', 'i').toLowerCase().toUpperCase();
+/**
+ * Those of the events in which the server's CONTAINS finds a text; subscriptions have no such filter.
+ *
+ * @param events in the order of their partitions
+ */
+export async function withText(session, events, find) {
+    const found = new Set();
+    await Promise.all([...Map.groupBy(events, (event) => event.partition_id)].map(async ([partition, part]) => {
+        let from = part[0].partition_sequence;
+        while (from !== null) {
+            const page = await scan(session, ['EPSCAN', partition, from, part.at(-1).partition_sequence, 'COUNT', 1000],
+                false, {find, preview: 0});
+            page.events.forEach((event) => found.add(positionOf(event)));
+            from = page.next;
+        }
+    }));
+    return events.filter((event) => found.has(positionOf(event)));
 }
 
 /** Events that were appended together are next to each other, and seldom more. */
 const NEAR = 64;
 
-/** The events that were appended together with this one, in their order. */
+/** The events that were appended together with this one, in their order; of a large transaction only those near it. */
 export async function transactionOf(session, event) {
     const first = Math.max(0, event.partition_sequence - NEAR);
     const page = await scan(session,
         ['EPSCAN', event.partition_id, first, event.partition_sequence + NEAR, 'COUNT', 2 * NEAR + 1], false, {preview: 0});
-    return page.events.filter((other) => other.transaction_id === event.transaction_id);
+    const events = page.events.filter((other) => other.transaction_id === event.transaction_id);
+    const mayHaveMore = page.next !== null || events.some((other) => Math.abs(other.partition_sequence - event.partition_sequence) === NEAR);
+    return {events, mayHaveMore};
 }
 
 export async function eventById(session, id) {

@@ -1,14 +1,17 @@
-import {BEGINNING_BYTES, beginningOf} from './events.js';
+import {isCorrelated, searchTextOf} from './correlation.js';
+import {BEGINNING_BYTES, beginningOf, positionOf} from './events.js';
 import {inOrder} from './in-order.js';
 
 /** Stored events of all streams that fit, read as far as somebody looks. */
 export class History {
     #parts;
     #isNew;
+    #applyDeletions;
+    #correlation;
     #isStopped = false;
 
-    /** The highest sequence that was found, by partition. */
-    #newest = new Map();
+    /** The positions of the events that were found. */
+    #found = new Set();
     events = [];
     hasMore = true;
 
@@ -19,20 +22,25 @@ export class History {
     /**
      * Reads nothing yet.
      *
-     * @param scope of {@link inOrder}
+     * @param scope of {@link inOrder}, and optionally a {@code correlation} id
      * @param isNew whether an event has come by itself meanwhile, and is not to be there twice
+     * @param applyDeletions brings events up to date, since pages are read ahead
      */
-    constructor(connection, scope, isNew) {
+    constructor(connection, {correlation, ...scope}, isNew, applyDeletions = (events) => events) {
         this.#isNew = isNew;
-        this.#parts = inOrder(connection, {...scope, preview: BEGINNING_BYTES}, (read, time) => {
+        this.#applyDeletions = applyDeletions;
+        this.#correlation = correlation;
+        // A correlation id can be anywhere in the metadata, so a preview is not enough.
+        const filter = correlation ? {find: scope.find || searchTextOf(correlation)} : {preview: BEGINNING_BYTES};
+        this.#parts = inOrder(connection, {...scope, ...filter}, (read, time) => {
             this.read += read;
             this.reached = Number.isFinite(time) ? time : this.reached;
         });
     }
 
-    /** Whether an event of this position was found here, or would be next. */
-    has({partition_id: partition, partition_sequence: sequence}) {
-        return sequence <= (this.#newest.get(partition) ?? -1);
+    /** Whether the event was found here. */
+    has(event) {
+        return this.#found.has(positionOf(event));
     }
 
     /** Finds so many more, unless there are fewer or it is stopped. */
@@ -41,12 +49,14 @@ export class History {
         const end = this.events.length + count;
         while (this.hasMore && !this.#isStopped && this.events.length < end) {
             const {value, done} = await this.#parts.next();
+            if (!this.hasMore) {
+                return; // discarded meanwhile
+            }
             this.hasMore = !done;
-            for (const event of value ?? []) {
-                if (!this.#isNew(event)) {
+            for (const event of this.#applyDeletions(value ?? [])) {
+                if (!this.#isNew(event) && (!this.#correlation || isCorrelated(event, this.#correlation))) {
                     this.events.push(beginningOf(event));
-                    this.#newest.set(event.partition_id,
-                        Math.max(event.partition_sequence, this.#newest.get(event.partition_id) ?? -1));
+                    this.#found.add(positionOf(event));
                 }
             }
             onProgress();
@@ -56,5 +66,11 @@ export class History {
     /** Ends the search that is under way; {@link more} goes on with it. */
     stop() {
         this.#isStopped = true;
+    }
+
+    /** Drops the events, and reads no more. */
+    discard() {
+        this.events = [];
+        this.hasMore = false;
     }
 }

@@ -55,6 +55,13 @@ function show() {
     current.view.update(place);
 }
 
+/** A click on the link of the current view reads a view again that does not refresh all of itself. */
+function reloadIfCurrent({currentTarget: link}) {
+    if (link.hasAttribute('aria-current')) {
+        current.view.reload?.();
+    }
+}
+
 function showZone() {
     zone.textContent = zoneName();
     zone.title = zoneName() === 'UTC' ? 'Show times in the local time zone' : 'Show times in UTC';
@@ -69,7 +76,7 @@ function showOutage() {
 
 function begin() {
     document.getElementById('views').replaceChildren(...Object.entries(VIEWS).map(([name, [title]]) =>
-        element('a', {href: `#/${name}`}, title)));
+        element('a', {href: `#/${name}`, click: reloadIfCurrent}, title)));
     status.textContent = session.user ?? '';
     logOut.hidden = session.user === null;
     window.addEventListener('hashchange', show);

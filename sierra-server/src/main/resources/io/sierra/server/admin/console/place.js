@@ -1,12 +1,11 @@
 /** Addresses of views: {@code #/view/item?option=value}. Each can be shared and goes back. */
 
 export function placeOf(hash) {
-    const [path, options] = hash.replace(/^#\/?/, '').split('?', 2);
-    const [view, item] = path.split('/', 2);
+    const [, view, item, options] = /^#?\/?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(hash);
     return {
         view,
         item: item ? decoded(item) : null,
-        options: new URLSearchParams(options ?? ''),
+        options: new URLSearchParams(options),
     };
 }
 

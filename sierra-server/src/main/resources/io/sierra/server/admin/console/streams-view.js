@@ -1,12 +1,15 @@
 import {agoElement} from './ago.js';
 import {appendButton} from './append-button.js';
 import {Catalogue, MOST_SORTED, patiently} from './catalogue.js';
+import {Deletions} from './deletions.js';
 import {calmly, choice, element, failure, field} from './dom.js';
+import {explain} from './errors.js';
 import {EventView, placeOfEvent, UUID} from './event-view.js';
 import {eventById} from './events.js';
 import {address, changed, slip} from './place.js';
+import {Repetition} from './repetition.js';
 import {SystemStreamsToggle} from './system-streams.js';
-import {count, counted} from './text.js';
+import {clock, count, counted} from './text.js';
 import {Timeline} from './timeline.js';
 import {Upkeep} from './upkeep.js';
 import {VirtualList} from './virtual-list.js';
@@ -20,9 +23,20 @@ export class StreamsView {
     #searched = null;
     #streams = [];
     #catalogue = null;
+    #repetition = new Repetition(() => this.#refreshList());
+
+    /** Identifies the current load of the list, so that late replies to an earlier one are ignored. */
+    #run = null;
+
+    /** The id and key of the stream whose deletions are followed. */
+    #followed = null;
+    #deletions = null;
     #list = new VirtualList({name: 'Streams', rowHeight: 52, row: (index) => this.#row(index),
         onEnd: () => this.#more()});
     #said = element('p', {class: 'said', role: 'status'});
+    #time = element('span');
+    #asOf = element('p', {class: 'range as-of', hidden: true}, this.#time, ' ',
+        element('button', {type: 'button', class: 'link', click: () => this.reload()}, 'Refresh'));
     #find = element('input', {type: 'search', placeholder: 'any part', autocomplete: 'off',
         spellcheck: 'false', autocapitalize: 'off', input: calmly(() => this.#search())});
     #order = choice({change: () => this.#search()}, ORDERS, '');
@@ -33,20 +47,11 @@ export class StreamsView {
 
     constructor(session) {
         this.#session = session;
-        const refresh = () => {
-            this.#timeline.refresh();
-            this.#event.refresh();
-        };
-        const refreshAll = () => {
-            this.#searched = null;
-            this.update(this.#place);
-            refresh();
-        };
-        this.#timeline = new Timeline(session, refreshAll);
-        this.#event = new EventView(session, refresh);
+        this.#timeline = new Timeline(session, () => this.reload());
+        this.#event = new EventView(session, () => this.reload());
         this.#upkeep = new Upkeep(session);
         const append = appendButton(session, () => ({stream: this.#place.item, key: this.#place.options.get('key')}), (event) => {
-            refreshAll();
+            this.reload();
             location.hash = placeOfEvent(event);
         });
         this.element = element('div', {class: 'panes streams'},
@@ -54,7 +59,7 @@ export class StreamsView {
                 element('div', {class: 'line'}, element('h1', {id: 'streams-title'}, 'Streams'), append),
                 element('form', {role: 'search', submit: (event) => event.preventDefault()},
                     field('Stream or event ID', this.#find), field('Sort', this.#order)),
-                element('div', {class: 'line'}, this.#said, this.#system.element), this.#list.element),
+                element('div', {class: 'line'}, this.#said, this.#system.element), this.#asOf, this.#list.element),
             this.#timeline.element, this.#event.element, this.#upkeep.element);
     }
 
@@ -72,7 +77,7 @@ export class StreamsView {
         this.element.dataset.level = event === null ? isOpen ? 'stream' : 'list' : 'event';
         if (this.#searched !== `${system} ${order} ${prefix}`) {
             this.#searched = `${system} ${order} ${prefix}`;
-            if (document.activeElement !== this.#find) {
+            if (this.#find.value.trim() !== prefix) {
                 this.#find.value = prefix;
             }
             this.#order.value = order;
@@ -81,6 +86,8 @@ export class StreamsView {
         } else {
             this.#list.show(this.#streams.length);
         }
+        this.#repetition.start();
+        this.#followDeletions(place.item, place.options.get('key'));
         this.#timeline.update(place);
         this.#event.update(place);
         if (this.element.dataset.level === 'list') {
@@ -90,6 +97,27 @@ export class StreamsView {
         }
         if (hadFocus) {
             this.#keepFocus();
+        }
+    }
+
+    /** Reads everything again. */
+    reload() {
+        // A dialog can finish after the user has left the view.
+        if (this.element.isConnected) {
+            this.#searched = null;
+            this.#followed = null;
+            this.update(this.#place);
+        }
+    }
+
+    #followDeletions(stream, key) {
+        const followed = JSON.stringify([stream, key]);
+        if (followed !== this.#followed) {
+            this.#followed = followed;
+            this.#deletions?.close();
+            this.#deletions = stream === null ? null : new Deletions(this.#session, {stream, key});
+            this.#timeline.follow(this.#deletions);
+            this.#event.follow(this.#deletions);
         }
     }
 
@@ -103,34 +131,57 @@ export class StreamsView {
 
     close() {
         this.#upkeep.stop();
-        this.#searched = null;
+        this.#repetition.stop();
+        this.#timeline.close();
+        this.#deletions?.close();
+        this.#run = null;
+        this.#catalogue = null;
     }
 
-    #search() {
-        slip(changed(this.#place, {prefix: this.#find.value, order: this.#order.value, system: this.#system.value}));
+    /** An event id opens its event as a new page, so that Back returns to the list as it was. */
+    async #search() {
+        const typed = this.#find.value;
+        // If the lookup fails, the list repeats it and shows the failure.
+        const event = await this.#eventWithId(typed.trim()).catch(() => null);
+        if (!this.element.isConnected || typed !== this.#find.value) {
+            return;
+        }
+        if (event) {
+            this.#find.value = this.#place.options.get('prefix') ?? '';
+            location.hash = placeOfEvent(event);
+        } else {
+            slip(changed(this.#place, {prefix: typed, order: this.#order.value, system: this.#system.value}));
+        }
+    }
+
+    async #eventWithId(text) {
+        return UUID.test(text) ? await eventById(this.#session, text) : null;
     }
 
     async #load(prefix, order) {
-        const mine = this.#searched;
-        const isWanted = () => this.#searched === mine;
+        const mine = Symbol('load');
+        const isWanted = () => this.#run === mine;
         const catalogue = new Catalogue(this.#session, prefix, this.#system.value);
+        this.#run = mine;
+        this.#catalogue = null;
         this.#said.textContent = 'Loading …';
         try {
-            const event = UUID.test(prefix) ? await eventById(this.#session, prefix) : null;
+            const event = await this.#eventWithId(prefix);
             if (event && isWanted()) {
-                location.hash = placeOfEvent(event);
+                // This address redirects, so it must not stay in the history.
+                slip(placeOfEvent(event));
                 return;
             }
             await patiently(() => catalogue.more(), isWanted, (problem) => {
-                this.#said.textContent = problem.message;
+                this.#said.textContent = explain(problem);
             });
             const streams = order ? await catalogue.sorted(order, isWanted) : catalogue.streams;
             if (isWanted()) {
-                this.#catalogue = order ? null : catalogue;
+                this.#catalogue = catalogue;
                 this.#streams = streams;
                 this.#list.toTop();
                 this.#list.show(streams.length);
-                this.#tell(catalogue.hasMore, order);
+                this.#tell();
                 // Who searches goes on from the first.
                 if (!this.element.contains(document.activeElement)) {
                     this.#list.reveal(streams.findIndex((stream) => this.#isCurrent(stream)));
@@ -140,40 +191,82 @@ export class StreamsView {
             if (isWanted()) {
                 this.#streams = [];
                 this.#list.show(0);
+                this.#asOf.hidden = true;
                 this.#said.replaceChildren(failure(problem, () => this.#load(prefix, order)));
+            }
+        }
+    }
+
+    /** Keeps a small list current. A large one only states its time. */
+    async #refreshList() {
+        const old = this.#catalogue;
+        const isWanted = () => old === this.#catalogue && old.isSmall;
+        if (!old?.isSmall) {
+            return;
+        }
+        try {
+            const catalogue = await old.again();
+            const streams = this.#order.value ? await catalogue.sorted(this.#order.value, isWanted) : catalogue.streams;
+            if (isWanted()) {
+                const isChanged = summaryOf(streams) !== summaryOf(this.#streams);
+                this.#catalogue = catalogue;
+                this.#streams = streams;
+                this.#list.show(streams.length, {isChanged});
+                this.#tell();
+            }
+        } catch (problem) {
+            if (isWanted()) {
+                this.#said.replaceChildren(failure(problem));
             }
         }
     }
 
     async #more() {
         const catalogue = this.#catalogue;
-        if (!catalogue?.hasMore) {
+        if (!catalogue?.hasMore || this.#order.value) {
             return;
         }
         try {
             await catalogue.more();
         } catch (problem) {
-            this.#said.replaceChildren(failure(problem, () => this.#more()));
+            if (catalogue === this.#catalogue) {
+                this.#said.replaceChildren(failure(problem, () => this.#more()));
+            }
             return;
         }
         if (catalogue === this.#catalogue) {
             this.#list.show(catalogue.streams.length, {isChanged: false});
-            this.#tell(catalogue.hasMore, '');
+            this.#tell();
         }
     }
 
-    #tell(hasMore, order) {
-        const length = this.#streams.length;
-        if (length === 0 && hasMore) {
-            this.#said.textContent = `Searching … ${counted(this.#catalogue?.read ?? 0, 'stream')} scanned`;
-        } else if (length === 0) {
-            this.#said.replaceChildren(...this.#find.value ? ['No stream ID contains this text.']
-                : ['There are no streams yet. Append an event to create one: ', element('code', {}, 'EAPPEND user-1 Registered')]);
-        } else if (hasMore && order) {
-            this.#said.textContent = `Only the first ${count(MOST_SORTED)} streams by name are sorted. Narrow the search to find others.`;
-        } else {
-            this.#said.textContent = counted(length, 'stream') + (hasMore ? this.#find.value ? ', searching for more …' : ', scroll for more' : '');
+    #tell() {
+        const status = element('span', {}, this.#status());
+        // A screen reader would announce an unchanged status again.
+        if (status.textContent !== this.#said.textContent) {
+            this.#said.replaceChildren(status);
         }
+        this.#time.textContent = `As of ${clock(this.#catalogue.time)}.`;
+        this.#asOf.hidden = false;
+    }
+
+    #status() {
+        const {hasMore, read} = this.#catalogue;
+        const length = this.#streams.length;
+        const find = (this.#place.options.get('prefix') ?? '').trim();
+        if (length === 0 && hasMore) {
+            return `Searching … ${counted(read, 'stream')} scanned`;
+        }
+        if (length === 0 && find) {
+            return `No stream ID contains this text${UUID.test(find) ? ', and no event has this ID' : ''}.`;
+        }
+        if (length === 0) {
+            return ['There are no streams yet. Append an event to create one: ', element('code', {}, 'EAPPEND user-1 Registered')];
+        }
+        if (hasMore && this.#order.value) {
+            return `Only the first ${count(MOST_SORTED)} streams by name are sorted. Narrow the search to find others.`;
+        }
+        return counted(length, 'stream') + (hasMore ? find ? ', searching for more …' : ', scroll for more' : '');
     }
 
     #isCurrent({stream_id: id, partition_key: key}) {
@@ -193,3 +286,7 @@ export class StreamsView {
     }
 }
 
+/** All that the rows show. */
+function summaryOf(streams) {
+    return streams.map((stream) => [stream.stream_id, stream.partition_key, stream.events, stream.timestamp]).join('\n');
+}

@@ -55,7 +55,9 @@ class TimeField {
     }
 
     set millis(value) {
-        if (document.activeElement !== this.element) {
+        // What the user has typed stays only while it means the same.
+        if (document.activeElement !== this.element || String(this.millis) !== String(value)) {
+            this.element.setCustomValidity('');
             this.element.value = value === null ? '' : shortest(Number(value), this.#end);
         }
     }

@@ -20,3 +20,6 @@ export const REFRESH_MILLIS = 2000;
 
 /** The same for a refresh that asks all nodes or reads much. */
 export const SLOW_REFRESH_MILLIS = 10_000;
+
+/** A live list collects new events and deletions for this long before it draws them. */
+export const DRAW_MILLIS = 200;

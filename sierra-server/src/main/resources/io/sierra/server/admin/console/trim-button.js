@@ -1,8 +1,13 @@
-import {choice, element, failure, field} from './dom.js';
+import {announce, choice, element, field} from './dom.js';
+import {explain} from './errors.js';
 import {Question, nameInput, named} from './question.js';
 import {counted} from './text.js';
 
 const EXTENTS = [['keep', 'all but the newest events'], ['before', 'the events before a version'], ['all', 'the whole stream']];
+
+/** What a trim removes when, as in docs/concepts/deleting-events.md. */
+const STAGES = 'As soon as you confirm, clients can no longer read the events. Data files keep them until compaction has finished, '
+    + 'by default after one to two hours. Existing backups and exports keep them until you remove those. A tombstone keeps the stream ID.';
 
 /** Takes the oldest events out of a stream for good. Who may not do that does not see the button. */
 export class TrimButton {
@@ -15,7 +20,7 @@ export class TrimButton {
         this.#session = session;
         this.#onTrimmed = onTrimmed;
         this.element = element('button', {type: 'button', class: 'trim', hidden: true,
-            click: () => this.#ask().catch((problem) => this.element.after(failure(problem)))}, 'Trim …');
+            click: () => this.#ask().catch((problem) => announce(explain(problem), true))}, 'Trim …');
     }
 
     /** @param target {@code stream} and {@code key}; null for none */
@@ -64,7 +69,7 @@ export class TrimButton {
         // By version, so that no more goes than the question says if the stream grows meanwhile.
         const before = () => extent.value === 'all' ? end : !/^\d+$/.test(number.value) ? first
             : Math.max(first, Math.min(end, extent.value === 'keep' ? end - Number(number.value) : Number(number.value)));
-        const question = new Question([field('Delete', extent), numberField, loss,
+        const question = new Question([field('Delete', extent), numberField, loss, element('p', {class: 'said'}, STAGES),
             field('Type the stream ID to confirm', typed)], async () => {
             await this.#call('ETRIM', target, ...extent.value === 'all' ? ['ALL'] : ['BEFORE', before()]);
             this.#onTrimmed();

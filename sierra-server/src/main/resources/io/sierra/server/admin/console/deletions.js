@@ -1,0 +1,98 @@
+import {allOf} from './errors.js';
+import {pageOf} from './events.js';
+import {text} from './resp.js';
+import {Subscription} from './subscription.js';
+import {clock} from './text.js';
+import {DRAW_MILLIS} from './timeouts.js';
+import {concerns, Tombstones} from './tombstones.js';
+
+const TOMBSTONE_STREAM = '$erased';
+
+/**
+ * Follows erasures, trims and expirations, so that a view can remove what it has read earlier.
+ *
+ * Events: `deletion` after tombstones have arrived, and `gap` when {@link gap} is set.
+ */
+export class Deletions extends EventTarget {
+    #stream;
+    #tombstones = new Tombstones();
+    #connection = null;
+    #subscription = null;
+    #timer = null;
+    #isClosed = false;
+
+    /**
+     * Read events only after this, or a deletion in between would be missed. Never fails.
+     *
+     * @type {Promise<void>}
+     */
+    ready;
+
+    /**
+     * Null as long as all deletions arrive.
+     *
+     * @type {import('./gap-notice.js').Gap | null}
+     */
+    gap = null;
+
+    /**
+     * @param {import('./session.js').Session} session
+     * @param {{stream?: string, key?: string | null}} target one stream, or by default all
+     */
+    constructor(session, {stream, key} = {}) {
+        super();
+        this.#stream = stream;
+        this.ready = this.#subscribe(session, key || '*').catch((problem) => this.#fail(problem));
+    }
+
+    /**
+     * @param {object[]} events
+     * @returns {object[]} the events as the server would return them now
+     */
+    apply(events) {
+        return this.#tombstones.apply(events);
+    }
+
+    close() {
+        this.#isClosed = true;
+        clearTimeout(this.#timer);
+        this.#connection?.close();
+    }
+
+    async #subscribe(session, partitions) {
+        this.#connection = await session.another();
+        if (this.#isClosed) {
+            this.#connection.close();
+            return;
+        }
+        this.#subscription = new Subscription(this.#connection, () => {
+            this.#timer ??= setTimeout(() => this.#take(), DRAW_MILLIS);
+        }, (problem) => this.#fail(problem));
+        await allOf([
+            this.#subscription.start(partitions, {prefix: TOMBSTONE_STREAM}),
+            // A subscription silently skips a stream that the user may not read, whereas a scan fails.
+            pageOf(this.#connection, TOMBSTONE_STREAM, {count: 1, key: partitions === '*' ? null : partitions}),
+        ]);
+    }
+
+    #take() {
+        this.#timer = null;
+        const tombstones = this.#subscription.take()
+            .filter((event) => event.stream_id === TOMBSTONE_STREAM)
+            .map(({payload, event_name, partition_id}) => ({...JSON.parse(text(payload)), event_name, partition_id}))
+            .filter((tombstone) => this.#stream === undefined || concerns(tombstone, this.#stream));
+        tombstones.forEach((tombstone) => this.#tombstones.add(tombstone));
+        if (tombstones.length > 0) {
+            this.dispatchEvent(new Event('deletion'));
+        }
+    }
+
+    #fail(problem) {
+        if (!this.#isClosed && this.gap === null) {
+            const since = this.#subscription?.lastPushTime ?? Date.now();
+            this.gap = {effect: `Events that were erased or deleted after ${clock(since)} may still be shown.`, problem};
+            this.#connection?.close();
+            this.dispatchEvent(new Event('gap'));
+        }
+    }
+}
