@@ -63,7 +63,11 @@ final class AcceptedLossClusterTest {
                 RespClient client = server.connect()) {
             CommandLineResult imported =
                     cluster.runLocally(
-                            "import", file, "--address", "127.0.0.1:" + server.address().getPort());
+                            "import",
+                            file,
+                            "--renumber",
+                            "--address",
+                            "127.0.0.1:" + server.address().getPort());
             assertThat(imported.exitCode()).as("%s", imported).isZero();
             assertThat(client.callWithText("ESCAN", STREAM, "-", "+"))
                     .contains("event-0", "restarted2");

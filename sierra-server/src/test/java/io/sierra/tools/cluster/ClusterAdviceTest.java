@@ -507,11 +507,15 @@ final class ClusterAdviceTest {
             Files.writeString(
                     events,
                     cluster.runLocally(dump, "--dir", cluster.nodes.data(1).toString()).out());
-            assertThat(advice).contains("`sierradb import`", "restart the node with an empty data");
+            assertThat(advice)
+                    .contains(
+                            "`sierradb import --ignore-versions`",
+                            "restart the node with an empty data");
             assertThat(
                             cluster.runLocally(
                                             "import",
                                             events.toString(),
+                                            "--ignore-versions",
                                             "--address",
                                             cluster.nodes.address(0))
                                     .exitCode())

@@ -39,7 +39,8 @@ final class ConflictingEventPrinter {
                 "to export these events, run `sierradb dump --partition N --from SEQUENCE"
                         + " --for-import` on that node");
         out.println(
-                "then `sierradb import` the events that you want to keep, move the data of that"
-                        + " node away, and restart the node with an empty data directory");
+                "then `sierradb import --ignore-versions` the events that you want to keep, move"
+                        + " the data of that node away, and restart the node with an empty data"
+                        + " directory");
     }
 }

@@ -134,10 +134,10 @@ final class StoreComparisonCheck {
             refusals.add(
                     "these streams would get other versions than in the source, where readers may"
                             + " have stored them:%s%n".formatted(StreamRef.list(renumbered))
-                            + "The source has trimmed or deleted their earlier events, or the file"
-                            + " lacks them. Import the file with the earlier events first, or add"
-                            + " --renumber to accept new versions. To keep the versions of trimmed"
-                            + " streams, use backup and restore");
+                            + "The source has trimmed, deleted or lost their earlier events, or the"
+                            + " file lacks them. Import the file with the earlier events first, or"
+                            + " add --renumber to accept new versions. To keep the versions of"
+                            + " trimmed streams, use backup and restore");
         }
         return refusals;
     }
