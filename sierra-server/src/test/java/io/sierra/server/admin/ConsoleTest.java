@@ -817,8 +817,8 @@ final class ConsoleTest {
                 """
                 (async () => {
                     const {HealthView} = await import('/console/health-view.js');
-                    const view = new HealthView(
-                            {call: async (name) => name === 'INFO' ? %s : {names: {}}});
+                    const view = new HealthView(Object.assign(new EventTarget(),
+                            {call: async () => %s, another: () => new Promise(() => {})}));
                     document.querySelector('main').replaceChildren(view.element);
                     view.update();
                 })()

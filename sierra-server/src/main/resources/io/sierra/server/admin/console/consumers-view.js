@@ -1,6 +1,9 @@
-import {element, emptiness, failure} from './dom.js';
+import {backlogElement, describeBacklog, holdsEvents, listPartitionGroups} from './backlog.js';
+import {Coverage, CoverageNotice} from './coverage.js';
+import {element, emptiness} from './dom.js';
 import {MIN_JUMP} from './events.js';
-import {partitionGroupActions} from './group-actions.js';
+import {hiddenActions, partitionGroupActions} from './group-actions.js';
+import {readInfo} from './info.js';
 import {address} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
@@ -18,6 +21,7 @@ export class ConsumersView {
     #workers;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
+    #notice = new CoverageNotice(() => this.#look());
     #nobody = emptiness('No other clients are connected', element('p', {}, 'Connected clients and their subscriptions appear here.'));
     #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Subscribed to', 'Largest lag', ['Sent']]);
     #groups = groupTable('Consumer groups (EFEED, EPSUB)');
@@ -28,7 +32,7 @@ export class ConsumersView {
         this.#session = session;
         this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
-            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
+            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said, this.#notice.element,
             this.#groups.element, this.#workers.element,
             this.#subscriptions.element, this.#clients.element, this.#nobody);
         this.#nobody.hidden = true;
@@ -44,27 +48,41 @@ export class ConsumersView {
     }
 
     async #look() {
-        try {
-            const [groups, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
-                this.#session.call('ESUBS', 'POSITIONS', 3), this.#session.call('CLIENT', 'LIST')]);
-            const actions = groups.length > 0 && await partitionGroupActions(this.#session, () => this.#look());
-            this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
-            this.#show(subscriptions.filter((one) => text(one.name) !== OWN),
-                clientsOf(clients).filter((one) => one.name !== OWN));
-            await this.#workers.look();
-        } catch (problem) {
-            this.#said.replaceChildren(failure(problem));
+        const [session, coverage, onChanged] = [this.#session, new Coverage(), () => this.#look()];
+        const [fields, groups, subscriptions, clients, isCluster] = await Promise.all([
+            coverage.attempt('server status', () => readInfo(session, 'persistence')),
+            coverage.attempt('EFEED and EPSUB groups', () => listPartitionGroups(session, coverage)).then((all) => all ?? []),
+            coverage.attempt('subscriptions', () => session.call('ESUBS', 'POSITIONS', 3)),
+            coverage.attempt('clients', () => session.call('CLIENT', 'LIST').then(clientsOf)),
+            coverage.checkReadMode(session),
+            coverage.checkStreamAccess(session, 'subscriptions and groups'),
+        ]);
+        const actions = groups.length > 0 && await partitionGroupActions(session, onChanged);
+        this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
+        this.#show(subscriptions?.filter((one) => text(one.name) !== OWN), clients?.filter((one) => one.name !== OWN), groups);
+        const hasStreamGroups = await this.#workers.look(coverage, onChanged);
+        if (Number(fields?.get('partitions_failed')) > 0) {
+            coverage.omissions.push('Groups that are stored in an offline partition may be missing.');
         }
+        if (isCluster) {
+            coverage.remarks.push('Clients and subscriptions are listed only for this node.');
+        }
+        coverage.remarks.push(...await hiddenActions(session, groups.length > 0, hasStreamGroups));
+        this.#notice.show(coverage);
     }
 
-    #show(subscriptions, clients) {
-        const most = Math.max(0, ...subscriptions.map((one) => one.lag ?? 0));
-        say(this.#said, clients.length === 0 ? ''
-            : `${counted(clients.length, 'client')} besides the console, ${counted(subscriptions.length, 'subscription')}`
-                + (most > 0 ? `, up to ${counted(most, 'event')} behind` : ''));
-        this.#nobody.hidden = clients.length > 0;
-        this.#subscriptions.show(subscriptions.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).map(subscriptionRow));
-        this.#clients.show(clients.map(clientRow));
+    /** Either list is undefined if it is unavailable. */
+    #show(subscriptions, clients, groups) {
+        const most = Math.max(0, ...(subscriptions ?? []).map((one) => one.lag ?? 0));
+        say(this.#said, [
+            clients?.length > 0 && `${counted(clients.length, 'client')} besides the console`,
+            subscriptions?.length > 0 && counted(subscriptions.length, 'subscription') + (most > 0 ? ` with a lag of up to ${counted(most, 'event')}` : ''),
+        ].filter(Boolean).join(', '));
+        this.#nobody.hidden = clients?.length !== 0;
+        const holding = new Map(groups.filter(holdsEvents).map((group) => [text(group.group), group]));
+        this.#subscriptions.show((subscriptions ?? []).toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0))
+            .map((one) => subscriptionRow(one, one.group === undefined ? undefined : holding.get(text(one.group)))));
+        this.#clients.show((clients ?? []).map(clientRow));
     }
 }
 
@@ -79,9 +97,10 @@ function lagOf({lag}) {
     return lag === undefined || lag === null ? 'unknown' : count(lag);
 }
 
-function subscriptionRow(one) {
-    return [nameAndAddress(text(one.name), text(one.address)), lagOf(one),
-        windowOf(one), [follows(one), ...polling(one)], furthest(one), count(one.sent ?? 0)];
+/** @param holdingGroup the member's group if it holds events back, which the lag of a member excludes */
+function subscriptionRow(one, holdingGroup) {
+    return [nameAndAddress(text(one.name), text(one.address)), lagOf(one), windowOf(one), [follows(one), ...polling(one)],
+        holdingGroup ? `its group: ${describeBacklog(holdingGroup)}` : furthest(one), one.sent === undefined ? 'unknown' : count(one.sent)];
 }
 
 /** Describes an EFEED consumer, which is listed even while it has no connection. */
@@ -97,9 +116,10 @@ export function groupTable(title) {
 export function groupRow(group) {
     const troubles = troublesOf(group);
     const name = text(group.group);
-    return [element('a', {href: address('consumers', null, {group: name})}, name), filterOf(group.filter), lagOf(group),
+    return [element('a', {href: address('consumers', null, {group: name})}, name), filterOf(group.filter),
+        holdsEvents(group) ? backlogElement(group) : lagOf(group),
         group.members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ') || 'none',
-        troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
+        troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : group.lag === null ? 'unknown' : 'ok'];
 }
 
 function filterOf({names, stream_prefixes: prefixes, erasures, version, rolled_back_from: newer}) {
@@ -122,12 +142,15 @@ function nameOf(position) {
 }
 
 function follows({streams, partitions, positions = []}) {
-    const all = streams ?? partitions ?? 0;
+    const all = streams ?? partitions;
+    if (all === undefined) {
+        return 'unknown';
+    }
     return all > 0 && all <= positions.length ? positions.map(nameOf).join(', ')
         : streams === undefined ? counted(all, 'partition') : counted(all, 'stream');
 }
 
-function furthest({lag, positions = []}) {
+function furthest({lag = null, positions = []}) {
     const [first] = positions;
     return lag === null ? 'unknown' : !first || lag === 0 ? 'caught up'
         : `${nameOf(first)}: ${progressOf(first)}`;
@@ -141,7 +164,7 @@ function progressOf({next, end}) {
 /** One that is full waits for the client, who may have forgotten to acknowledge. */
 function windowOf({window, sent, acknowledged}) {
     if (window === null || window === undefined) {
-        return 'none';
+        return window === null ? 'none' : 'unknown';
     }
     const open = sent - acknowledged;
     return open < window ? `${count(open)} of ${count(window)}`

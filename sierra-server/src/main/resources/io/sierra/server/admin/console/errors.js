@@ -5,6 +5,8 @@
 const DENIED_COMMAND = /no permissions to run the '([^']+)' command/;
 const DENIED_STREAM = /^NOPERM No permissions to access a key($|: this user may not read)/;
 const DENIED_PREFIX = 'NOPERM ERASURES needs permission';
+const DENIED_GROUP = /needs permission to (read|append to) the stream (\$group-.+)$/s;
+const DENIED_POLICY = /ERETAIN needs permission to append to every stream that matches (.*?)(\*?) \(ACL rule/s;
 
 /** By command, the key permission that it needs, and the index of its stream among the words. */
 const STREAM_ACCESS = {
@@ -78,6 +80,14 @@ export async function allOf(requests) {
 function missingPermissionOf({code, message, words = []}) {
     if (code !== 'NOPERM') {
         return undefined;
+    }
+    const [, action, group] = DENIED_GROUP.exec(message) ?? [];
+    if (group) {
+        return (action === 'read' ? '%R~' : '%W~') + patternOf(group);
+    }
+    const [isPolicy, streams, wildcard] = DENIED_POLICY.exec(message) ?? [];
+    if (isPolicy) {
+        return `%W~${patternOf(streams)}${wildcard}`;
     }
     const [, command] = DENIED_COMMAND.exec(message) ?? [];
     if (command) {

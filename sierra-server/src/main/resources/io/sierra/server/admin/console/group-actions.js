@@ -1,5 +1,6 @@
 import {announce, choice, element, field} from './dom.js';
-import {mayRun} from './permissions.js';
+import {explain} from './errors.js';
+import {denialOf, mayRun} from './permissions.js';
 import {Question, nameInput, named} from './question.js';
 
 const POSITIONS = [['start', 'the beginning'], ['end', 'the end']];
@@ -22,6 +23,13 @@ export async function streamGroupActions(session, onChanged) {
     return (stream, group) => buttons({stream, group}, onChanged,
         mayReset && ((toStart) => session.call('XGROUP', 'SETID', stream, group, toStart ? 0 : '$')),
         mayDelete && (() => session.call('XGROUP', 'DESTROY', stream, group)));
+}
+
+/** Names the permissions for the actions that are hidden from the listed groups. Returns no sentence if none are hidden. */
+export async function hiddenActions(session, hasPartitionGroups, hasStreamGroups = false) {
+    const commands = [...hasPartitionGroups ? ['EGROUP'] : [], ...hasStreamGroups ? ['XGROUP SETID', 'XGROUP DESTROY'] : []];
+    const denials = (await Promise.all(commands.map((command) => denialOf(session, command)))).filter(Boolean);
+    return denials.length === 0 ? [] : [`Some actions are hidden. ${explain(new AggregateError(denials))}`];
 }
 
 function buttons(target, onChanged, reset, remove) {

@@ -1,9 +1,11 @@
+import {listPartitionGroups} from './backlog.js';
 import {groupRow, groupTable} from './consumers-view.js';
-import {announce, element, emptiness, failure, field} from './dom.js';
-import {partitionGroupActions} from './group-actions.js';
+import {Coverage, CoverageNotice} from './coverage.js';
+import {announce, element, emptiness, field} from './dom.js';
+import {hiddenActions, partitionGroupActions} from './group-actions.js';
+import {readInfo} from './info.js';
 import {mayRun} from './permissions.js';
 import {Question, nameInput, named} from './question.js';
-import {text} from './resp.js';
 import {SetAside, pauseTable} from './set-aside.js';
 import {clock, counted} from './text.js';
 
@@ -40,32 +42,49 @@ export class GroupView {
         const [name, generation, reload] = [this.#name, ++this.#generation, () => void this.#load()];
         const status = element('p', {class: 'said'}, 'Loading …');
         const body = element('div', {class: 'part'});
+        const [session, coverage, notice] = [this.#session, new Coverage(), new CoverageNotice(reload)];
         this.element.replaceChildren(element('a', {href: '#/consumers'}, 'All consumers'),
             element('h1', {id: 'group-title'}, 'Consumer group ', element('bdi', {}, name)),
-            element('div', {class: 'line'}, status, element('button', {type: 'button', class: 'refresh', click: reload}, 'Refresh')), body);
+            element('div', {class: 'line'}, status, element('button', {type: 'button', class: 'refresh', click: reload}, 'Refresh')),
+            notice.element, body);
+        await coverage.attempt('server time', () => readInfo(session));
+        const [group] = await coverage.attempt('summary', () => listPartitionGroups(session, coverage, name)) ?? [];
+        if (group) {
+            const [summary, actions] = [groupTable('Summary'), await partitionGroupActions(session, reload)];
+            summary.show([[...groupRow(group), actions(name)]]);
+            body.append(summary.element, pauseTable(group.pauses ?? []));
+        }
+        const result = await coverage.attempt('parked and delayed streams', () => this.#readStreams(name, generation, status));
+        await coverage.checkStreamAccess(session, 'parked and delayed events');
+        await coverage.checkReadMode(session);
+        coverage.remarks.push(...await hiddenActions(session, Boolean(group)));
+        const mayChange = await mayRun(session, 'EGROUP');
+        if (result && generation === this.#generation) {
+            const none = coverage.isComplete ? 'No streams are parked or delayed' : 'No parked or delayed streams are visible';
+            body.append(...result.streams.length > 0 ? this.#list(name, result.streams, mayChange)
+                : [emptiness(result.exists ? none : 'No EFEED or EPSUB group has this name')]);
+        }
+        notice.show(coverage);
+        status.textContent = `As of ${clock(Date.now())}`;
+    }
+
+    /** @type {(name: string, generation: number, status: HTMLElement) => Promise<{exists: boolean, streams: object[]}>} */
+    async #readStreams(name, generation, status) {
+        const streams = [];
         try {
-            const group = (await this.#session.call('ESUBS', 'GROUPS')).find((one) => text(one.group) === name);
-            const streams = [];
-            if (group) {
-                const [summary, actions] = [groupTable('Summary'), await partitionGroupActions(this.#session, reload)];
-                summary.show([[...groupRow(group), actions(name)]]);
-                body.append(summary.element, pauseTable(group.pauses ?? []));
-            }
-            for (let cursor = ''; group && cursor !== null && generation === this.#generation;) {
+            for (let cursor = ''; cursor !== null && generation === this.#generation;) {
                 const page = await this.#session.call('ESUBS', 'GROUP', name, 'AFTER', cursor, 'COUNT', BATCH_STREAMS);
                 streams.push(...page.set_aside);
                 cursor = page.next;
                 status.textContent = `Loading … ${counted(streams.length, 'stream')}`;
             }
-            const mayChange = await mayRun(this.#session, 'EGROUP');
-            if (generation === this.#generation) {
-                body.append(...streams.length > 0 ? this.#list(name, streams, mayChange)
-                    : [emptiness(group ? 'No streams are parked or delayed' : 'No EFEED or EPSUB group has this name')]);
-            }
         } catch (problem) {
-            body.append(failure(problem, reload));
+            if (problem.code === 'NOTFOUND') {
+                return {exists: false, streams: []};
+            }
+            throw problem;
         }
-        status.textContent = `As of ${clock(Date.now())}`;
+        return {exists: true, streams};
     }
 
     /** @type {(name: string, streams: object[], mayChange: boolean) => HTMLElement[]} */

@@ -1,14 +1,17 @@
-import {agoElement} from './ago.js';
+import {Coverage, CoverageNotice} from './coverage.js';
 import {summarizeDeadlines} from './deadline-summary.js';
 import {element} from './dom.js';
 import {EventNames} from './event-names.js';
-import {fieldsOf, numbered} from './info.js';
+import {numbered, readInfo} from './info.js';
 import {Plot} from './plot.js';
-import {deadlineProblems, serverProblems, upkeepProblems} from './problems.js';
+import {deadlineProblems, isCutOff, isUp, rejectsAppends, serverProblems, upkeepProblems, upkeepUnknowns} from './problems.js';
 import {Repetition} from './repetition.js';
+import {serverNow} from './server-clock.js';
+import {SideConnection} from './side-connection.js';
 import {Table} from './table.js';
-import {count, counted, duration, size, time} from './text.js';
-import {Upkeep} from './upkeep.js';
+import {count, counted, duration, latency, size, time} from './text.js';
+import {RARE_REFRESH_MILLIS} from './timeouts.js';
+import {Upkeep, since} from './upkeep.js';
 
 /** Of an hour, as the server keeps them. */
 const MOST_VALUES = 360;
@@ -16,8 +19,6 @@ const MOST_VALUES = 360;
 /** More would take longer to draw than there is time until the next look. */
 const MOST_ROWS = 1024;
 
-/** Names are counted at each of so many looks: that takes the server longer than the rest. */
-const LOOKS_PER_COUNT = 10;
 const MAX_PROBLEMS = 50;
 const HIGHLIGHT_MILLIS = 2000;
 
@@ -25,20 +26,24 @@ const HIGHLIGHT_MILLIS = 2000;
 export class HealthView {
     #session;
     #repetition = new Repetition(() => this.#look());
+    #scans = new Repetition(() => this.#scan(), RARE_REFRESH_MILLIS);
+    #scanConnection;
+    #listeners = new AbortController();
     #facts = element('dl', {class: 'tiles'});
     #verdict = element('p', {class: 'verdict', role: 'status'}, 'Checking …');
     #notes = element('ul', {class: 'notes', 'aria-label': 'Problems'});
-    #unchecked = element('p', {class: 'said'});
-    #serverProblems = null;
-    #upkeepProblems = null;
+    #unchecked = new CoverageNotice(() => this.#refresh(), 'Not checked');
+    #scope = element('p', {class: 'said'});
+
+    /** The latest `{problems, coverage}` of each source; null until it has answered. */
+    #results = {server: null, upkeep: null, scans: null};
     #lastUpkeep = null;
     /** In a cluster, INFO covers only the deadlines of the partitions that this node leads. */
     #overdueMillis = 0;
     /** The part that the address names, until the view has scrolled to it. */
     #wantedPart = null;
-    #names;
+    #names = new EventNames();
     #upkeep;
-    #looks = 0;
     #span = element('p', {class: 'said'});
     #restart = element('p', {class: 'said'});
     #nodes = new Table('Nodes', ['Node', 'State', ['Partitions led'], ['Replication lag'], 'Client address', 'Cluster address', 'Version',
@@ -52,71 +57,121 @@ export class HealthView {
     #plots = {
         events_per_second: new Plot('Events per second', MOST_VALUES, count),
         commands_per_second: new Plot('Commands per second', MOST_VALUES, count),
-        append_p99_usec: new Plot('Append latency (p99)', MOST_VALUES, millis),
-        read_p99_usec: new Plot('Read latency (p99)', MOST_VALUES, millis),
+        append_p99_usec: new Plot('Append latency (p99)', MOST_VALUES, latency),
+        read_p99_usec: new Plot('Read latency (p99)', MOST_VALUES, latency),
     };
+    #charts = element('div', {class: 'plots'}, Object.values(this.#plots).map((plot) => plot.element));
 
     constructor(session) {
         this.#session = session;
-        this.#names = new EventNames(session);
-        this.#upkeep = new Upkeep(session, (replies) => {
-            this.#upkeepProblems = upkeepProblems(replies, this.#lastUpkeep);
+        this.#scanConnection = new SideConnection(session);
+        this.#upkeep = new Upkeep(session, (replies, coverage) => {
+            coverage.omissions.push(...upkeepUnknowns(replies));
+            this.#report('upkeep', upkeepProblems(replies, this.#lastUpkeep), coverage);
             this.#lastUpkeep = replies;
-            this.#unchecked.textContent = replies.forbidden.length > 0 ? `You lack the permission to check: ${replies.forbidden.join(', ')}.` : '';
-            this.#judge();
         });
         this.element = element('section', {class: 'page', 'aria-labelledby': 'health-title'},
-            element('h1', {id: 'health-title'}, 'Health'), this.#verdict, this.#notes, this.#unchecked, this.#facts, this.#upkeep.element,
-            element('div', {class: 'plots'}, Object.values(this.#plots).map((plot) => plot.element)),
-            this.#span, this.#nodes.element, this.#restart, this.#names.element, this.#rest);
+            element('h1', {id: 'health-title'}, 'Health'), this.#verdict, this.#notes, this.#unchecked.element, this.#scope, this.#facts,
+            this.#upkeep.element, this.#charts, this.#span, this.#nodes.element, this.#restart, this.#names.element, this.#rest);
+        this.#hideStatus();
+        session.addEventListener('outage', () => this.#onOutage(), {signal: this.#listeners.signal});
     }
 
     update(place) {
         document.title = 'Health · SierraDB';
         this.#wantedPart = place?.options.get('part');
         this.#reveal();
-        this.#looks = 0;
         this.#repetition.start();
+        this.#scans.start();
         this.#upkeep.start();
+        this.#judge();
     }
 
     close() {
+        this.#listeners.abort();
         this.#repetition.stop();
+        this.#scans.stop();
+        this.#scanConnection.close();
         this.#upkeep.stop();
     }
 
-    async #look() {
-        try {
-            const fields = fieldsOf(await this.#session.call('INFO', 'everything'));
-            this.#show(fields);
-            if (this.#looks++ % LOOKS_PER_COUNT === 0) {
-                await this.#names.look();
-                const deadlines = fields.has('cluster_this_node') && fields.get('restore_holds_deadlines') !== '1' // held ones are not late
-                    && await summarizeDeadlines(this.#session, '').catch(() => null);
-                this.#overdueMillis = deadlines ? Date.now() - deadlines.earliest : 0;
-                this.#show(fields);
-            }
-        } catch (problem) {
-            this.#serverProblems = [{sentence: `The server's status is unavailable: ${problem.message}`}];
+    #refresh() {
+        for (const repetition of [this.#repetition, this.#scans]) {
+            repetition.stop();
+            repetition.start();
+        }
+        this.#upkeep.refresh();
+    }
+
+    /** The results from before an outage say nothing about the time after it. */
+    #onOutage() {
+        if (!this.#session.outage) {
+            this.#results = {server: null, upkeep: null, scans: null};
+            this.#refresh();
         }
         this.#judge();
     }
 
+    async #look() {
+        const coverage = new Coverage();
+        const fields = await coverage.attempt('server status', () => readInfo(this.#session, 'everything'));
+        if (!fields) {
+            this.#hideStatus();
+            this.#report('server', [], coverage);
+            return;
+        }
+        this.#show(fields);
+        const areHeld = fields.get('restore_holds_deadlines') === '1'; // held deadlines are not late
+        const overdueMillis = Math.max(areHeld ? 0 : this.#overdueMillis, Number(fields.get('deadlines_overdue_ms')));
+        this.#report('server', [...serverProblems(fields), ...deadlineProblems(overdueMillis)], coverage);
+    }
+
+    /** Runs the requests that read many events. */
+    async #scan() {
+        const [connection, coverage] = [this.#scanConnection, new Coverage()];
+        await coverage.attempt('events by name', () => this.#names.look(connection));
+        const isCluster = await coverage.checkReadMode(connection);
+        const deadlines = isCluster && await coverage.attempt('deadlines of other nodes', () => summarizeDeadlines(connection, ''));
+        if (deadlines?.hasMore) {
+            coverage.omissions.push(`Of the deadlines that other nodes fire, only those among the first ${count(deadlines.pending)} were checked.`);
+        }
+        this.#overdueMillis = deadlines ? serverNow() - deadlines.earliest : 0;
+        await this.#look(); // so that the verdict includes the deadlines
+        this.#report('scans', [], coverage);
+    }
+
+    #report(source, problems, coverage) {
+        this.#results[source] = {problems, coverage};
+        this.#judge();
+    }
+
     #judge() {
-        const problems = [...this.#serverProblems ?? [], ...this.#upkeepProblems ?? []];
-        const isKnown = this.#serverProblems !== null && this.#upkeepProblems !== null;
-        const verdict = problems.length > 0 ? `${counted(problems.length, 'problem needs', 'problems need')} attention`
-            : isKnown ? 'No problems found' : 'Checking …';
+        const results = Object.values(this.#results);
+        const problems = results.flatMap((result) => result?.problems ?? []);
+        const coverages = results.flatMap((result) => result?.coverage ?? []);
+        const [state, verdict] = this.#session.outage ? ['bad', 'The server does not answer']
+            : verdictOf(problems, coverages, results.includes(null));
         if (this.#verdict.textContent !== verdict) {
             this.#verdict.textContent = verdict;
-            this.#verdict.dataset.state = problems.length > 0 ? 'bad' : isKnown ? 'good' : '';
+            this.#verdict.dataset.state = state;
         }
+        this.#unchecked.show(...coverages);
+        const shown = problems.length <= MAX_PROBLEMS ? problems
+            : [...problems.slice(0, MAX_PROBLEMS), {sentence: `And ${counted(problems.length - MAX_PROBLEMS, 'more problem')}.`}];
         const fresh = this.#notes.cloneNode();
-        fresh.append(...problems.slice(0, MAX_PROBLEMS).map(({sentence, href}) =>
-            element('li', {class: 'problem'}, element(href ? 'a' : 'p', {href}, sentence))));
+        fresh.append(...shown.map(({sentence, href}) => element('li', {class: 'problem'}, element(href ? 'a' : 'p', {href}, sentence))));
         if (!fresh.isEqualNode(this.#notes)) {
             this.#notes.replaceChildren(...fresh.children);
         }
+    }
+
+    /** Hides everything that comes from INFO. */
+    #hideStatus() {
+        this.#facts.hidden = true;
+        this.#charts.hidden = true;
+        this.#nodes.show([]);
+        this.#partitions?.show([]);
+        [this.#scope, this.#span, this.#restart, this.#rest].forEach((note) => note.replaceChildren());
     }
 
     /** Scrolls to the part that a problem links to, and makes the link work a second time. */
@@ -136,12 +191,16 @@ export class HealthView {
         const nodes = numbered(fields, 'cluster_node_');
         const number = (name) => Number(fields.get(name) ?? 0);
         this.#plot(fields, number('lasthour_seconds_per_value'), nodes.length > 0);
+        this.#facts.hidden = false;
+        this.#charts.hidden = false;
+        this.#names.canExpire = number('retention_enabled') > 0;
         this.#facts.replaceChildren(...Object.entries({
-            Events: [count(number('events')), this.#names.systemEvents > 0 ? element('small', {}, `${count(this.#names.systemEvents)} in system streams`) : null],
+            Events: [count(number('events')), ...eventRemarks(fields, this.#names.systemEvents).map((remark) => element('small', {}, remark))],
             Partitions: count(partitions.length),
             // Nothing is wrong with that, it only takes a while.
             ...number('cluster_partitions_to_move') > 0 && {'Partitions to move': count(number('cluster_partitions_to_move'))},
             ...nodes.length > 0 && {'Survives the loss of a zone': fields.get('cluster_survives_zone_loss') ?? ''},
+            ...number('cluster_size') > number('cluster_replication_factor') && {Cells: cellsOf(fields)},
             Clients: count(number('connected_clients')),
             Memory: size(number('used_memory_rss')),
             Uptime: duration(number('uptime_in_seconds')),
@@ -152,18 +211,19 @@ export class HealthView {
                 Version: fields.get('sierradb_version'),
             },
         }).map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value))));
-        this.#serverProblems = [...serverProblems(fields), ...deadlineProblems(Math.max(this.#overdueMillis, number('deadlines_overdue_ms')))];
-        this.#judge();
         const restart = fields.get('cluster_restart');
         this.#restart.textContent = restart ? `Rolling restart status: ${restart}` : '';
         const own = number('cluster_this_node');
-        this.#nodes.show(nodes.map((node) => nodeRow(node, node.id === own, partitions)));
+        this.#scope.textContent = nodes.length === 0 ? ''
+            : `Rejected appends, scrub results, backups, clients and subscriptions are known only for node ${own}, which serves this page.`;
+        this.#nodes.show(nodes.map((node) => nodeRow(node, node.id === own, partitions, isCutOff(fields))));
         // Those first that need somebody.
         const shown = partitions.toSorted((a, b) => isInOrder(a) - isInOrder(b) || a.id - b.id).slice(0, MOST_ROWS);
         this.#partitions ??= this.#partitionTable(nodes.length > 0);
         const most = Math.max(1, ...partitions.map(eventsOf));
-        this.#partitions.show(shown.map((one) => [...partitionRow(one, most), ...nodes.length > 0 ? copyCells(one) : []]));
-        this.#rest.textContent = shown.length < partitions.length ? `and ${count(partitions.length - shown.length)} more` : '';
+        this.#partitions.show(shown.map((one) => [...partitionRow(one, most), ...nodes.length > 0 ? copyCells(one, nodes) : []]));
+        this.#rest.textContent = (shown.length < partitions.length ? `And ${counted(partitions.length - shown.length, 'more partition')}. ` : '')
+            + 'Records counts everything that was ever written to a partition, including deleted events and system records.';
         this.#reveal();
     }
 
@@ -176,7 +236,7 @@ export class HealthView {
 
     #plot(fields, secondsPerValue, isCluster) {
         for (const [name, plot] of Object.entries(this.#plots)) {
-            const values = (fields.get(`lasthour_${name}`) || '0').split(',').map(Number);
+            const values = (fields.get(`lasthour_${name}`) ?? '').split(',').filter(Boolean).map(Number);
             plot.show(values, secondsPerValue);
         }
         this.#span.textContent = `The charts show one sample every ${secondsPerValue} seconds.`
@@ -184,8 +244,30 @@ export class HealthView {
     }
 }
 
-function millis(micros) {
-    return micros === 0 ? '–' : `${(micros / 1000).toFixed(micros < 10_000 ? 2 : 0)} ms`;
+/** Returns the state and the text of the verdict. */
+function verdictOf(problems, coverages, isPending) {
+    if (problems.length > 0) {
+        return ['bad', `${counted(problems.length, 'problem needs', 'problems need')} attention`];
+    }
+    if (!coverages.every(({isComplete}) => isComplete)) {
+        return ['bad', 'Not everything could be checked'];
+    }
+    return isPending ? ['', 'Checking …'] : ['good', 'No problems found'];
+}
+
+/** Qualifies the number of events in INFO. */
+function eventRemarks(fields, systemEvents) {
+    return [
+        systemEvents > 0 && `${count(systemEvents)} in system streams`,
+        fields.get('retention_enabled') === '1' && 'estimate: may include expired events',
+        (Number(fields.get('partitions_unreachable')) > 0 || Number(fields.get('partitions_failed')) > 0) && 'may be incomplete',
+        Number(fields.get('cluster_partitions_without_majority')) > 0 && 'may be outdated',
+    ].filter(Boolean);
+}
+
+function cellsOf(fields) {
+    return fields.get('cluster_cells')?.split(',').filter(Boolean).map((cell) => `(${cell.replaceAll('+', ', ')})`).join(' ')
+        || ['none', element('small', {}, `The replicas are scattered: ${fields.get('cluster_scattered_reason') ?? 'the reason is unknown'}`)];
 }
 
 /** Without seconds; null if it has not been. */
@@ -199,17 +281,31 @@ function partitionsOf(fields) {
     for (const line of [...numbered(fields, 'partition_'), ...numbered(fields, 'cluster_partition_')]) {
         partitions.set(line.id, {...partitions.get(line.id), ...line});
     }
-    return [...partitions.values()];
+    const buckets = numbered(fields, 'bucket_');
+    const missingNodes = numbered(fields, 'cluster_node_').filter((node) => !isUp(node)).map(({id}) => String(id));
+    return [...partitions.values()].map((one) => ({...one, troubles: troublesOf(one, buckets[one.id % buckets.length], missingNodes)}));
 }
 
-function nodeRow(node, isOwn, partitions) {
+function troublesOf({state, reason, problem, voters = ''}, bucket, missingNodes) {
+    const missing = voters.split('+').filter((node) => missingNodes.includes(node)).length;
+    return [
+        state && [state, reason].filter(Boolean).join(': '),
+        problem ?? (missing > 0 && `${counted(missing, 'replica')} unavailable`),
+        !state && bucket && rejectsAppends(bucket) && `rejects appends: ${bucket.reason ?? bucket.state}`,
+    ].filter(Boolean);
+}
+
+function nodeRow(node, isOwn, partitions, isViewerCutOff) {
     const remark = [isOwn && 'this node', node.zone && `zone ${node.zone}`].filter(Boolean).join(', ');
-    return [remark ? [String(node.id), element('small', {}, remark)] : String(node.id),
-        node.state !== 'up' ? element('strong', {class: 'warning'}, node.state)
-            : ['up', element('small', {}, agoElement(node.up_since_millis))],
-        count(partitions.filter(({leader}) => Number(leader) === node.id).length),
-        node.state === 'up' && node.lag ? count(Number(node.lag)) : '–',
-        node.client_address, node.address, node.version, `${size(Number(node.usable_bytes))} of ${size(Number(node.total_bytes))}`];
+    const name = remark ? [String(node.id), element('small', {}, remark)] : String(node.id);
+    if (!isUp(node)) {
+        return [name, element('strong', {class: 'warning'}, isViewerCutOff ? 'unreachable' : node.state), '–', '–',
+            node.client_address, node.address, node.version, 'unknown'];
+    }
+    return [name, ['up', element('small', {}, `for ${since(Number(node.up_since_millis))}`)],
+        count(partitions.filter(({leader}) => Number(leader) === node.id).length), node.lag ? count(Number(node.lag)) : 'unknown',
+        node.client_address, node.address, node.version,
+        Number(node.total_bytes) > 0 ? `${size(Number(node.usable_bytes))} of ${size(Number(node.total_bytes))}` : 'unknown'];
 }
 
 function eventsOf(one) {
@@ -218,16 +314,17 @@ function eventsOf(one) {
 
 /** @param most events of any, for the length of a bar */
 function partitionRow(one, most) {
-    return [String(one.id), count(eventsOf(one)), element('meter', {max: most, value: eventsOf(one), 'aria-hidden': 'true'}),
-        one.state || one.problem ? element('strong', {class: 'warning'}, [one.state, one.reason ?? one.problem].filter(Boolean).join(': ')) : 'ok'];
+    return [String(one.id), one.state || one.events === undefined ? 'unknown' : count(eventsOf(one)), element('meter', {max: most, value: eventsOf(one), 'aria-hidden': 'true'}),
+        one.troubles.length > 0 ? element('strong', {class: 'warning'}, one.troubles.join('; ')) : 'ok'];
 }
 
-function copyCells(one) {
-    return [one.leader < 0 ? 'none' : `node ${one.leader}`, nodesOf(one), lagOf(one)];
+function copyCells(one, nodes) {
+    const hasLeader = nodes.some((node) => node.id === Number(one.leader) && isUp(node));
+    return [hasLeader ? `node ${one.leader}` : 'none', nodesOf(one), lagOf(one, hasLeader)];
 }
 
 function isInOrder(one) {
-    return !one.state && !one.problem && !isMoving(one);
+    return one.troubles.length === 0 && !isMoving(one);
 }
 
 function isMoving({voters, wanted}) {
@@ -242,6 +339,6 @@ function nodesOf(one) {
 }
 
 /** Entries that this node still has to copy. */
-function lagOf({confirmed_index: confirmed, last_index: last}) {
-    return last < 0 ? 'no replica' : count(Math.max(0, confirmed - last));
+function lagOf({confirmed_index: confirmed, last_index: last}, hasLeader) {
+    return last < 0 ? 'no replica' : hasLeader ? count(Math.max(0, confirmed - last)) : 'unknown';
 }

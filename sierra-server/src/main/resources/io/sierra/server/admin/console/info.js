@@ -1,3 +1,12 @@
+import {setServerClock} from './server-clock.js';
+
+/** Reads sections of INFO, and sets the server's clock from the reply. */
+export async function readInfo(connection, ...sections) {
+    const fields = fieldsOf(await connection.call('INFO', 'server', ...sections));
+    setServerClock(fields);
+    return fields;
+}
+
 /** The text of INFO: fields by name; those that have parts are split further by {@link partsOf}. */
 export function fieldsOf(text) {
     return new Map(text.split('\r\n').filter((line) => line.includes(':') && !line.startsWith('#')).map((line) => {

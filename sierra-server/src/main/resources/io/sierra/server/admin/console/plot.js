@@ -36,19 +36,19 @@ export class Plot {
             element('small', {class: 'axis'}, this.#start, element('span', {}, 'now')));
     }
 
-    /** All values, the oldest first; at least one. */
+    /** All values, the oldest first. */
     show(values, secondsPerValue) {
-        const value = values.at(-1);
-        const most = Math.max(...values);
+        const most = Math.max(0, ...values);
         const shown = Math.min(this.#length, Math.max(SHORTEST, values.length));
         const step = WIDTH / (shown - 1);
         const start = shown - values.length;
         const points = values.map((one, index) =>
             `${((start + index) * step).toFixed(1)} ${(HEIGHT - (most > 0 ? one / most : 0) * HEIGHT).toFixed(1)}`);
-        this.#line.setAttribute('d', `M${points.join('L')}`);
-        this.#area.setAttribute('d', `M${(start * step).toFixed(1)} ${HEIGHT}L${points.join('L')}L${WIDTH} ${HEIGHT}z`);
-        this.#value.textContent = this.#shown(value);
-        this.#most.textContent = most > 0 ? `peak ${this.#shown(most)}` : 'no data yet';
+        const isEmpty = values.length === 0;
+        this.#line.setAttribute('d', isEmpty ? '' : `M${points.join('L')}`);
+        this.#area.setAttribute('d', isEmpty ? '' : `M${(start * step).toFixed(1)} ${HEIGHT}L${points.join('L')}L${WIDTH} ${HEIGHT}z`);
+        this.#value.textContent = isEmpty ? '–' : this.#shown(values.at(-1));
+        this.#most.textContent = isEmpty ? 'no data yet' : most > 0 ? `peak ${this.#shown(most)}` : 'no activity';
         this.#start.textContent = `${duration(shown * secondsPerValue)} ago`;
     }
 }

@@ -1,22 +1,26 @@
+import {Coverage, CoverageNotice} from './coverage.js';
 import {choice, element, emptiness, failure, field} from './dom.js';
-import {fieldsOf} from './info.js';
+import {readInfo} from './info.js';
 import {Question, nameInput, named} from './question.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
-import {count, counted, time} from './text.js';
-
-/** Time between two looks, each of which goes through the streams of the rules. */
-const LOOK_MILLIS = 30_000;
+import {clock, count, counted, time} from './text.js';
+import {RARE_REFRESH_MILLIS} from './timeouts.js';
 
 const KINDS = [['days', 'for a number of days'], ['events', 'the newest events'], ['asked', 'until XADD trims'], ['forever', 'forever']];
 const EVERYTHING = '*';
 
+/** INFO counts no further. */
+const MAX_UNTRIMMED_STREAMS = 10_000;
+
 /** The rules by which events expire, and what they have freed. */
 export class RetentionView {
     #session;
-    #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
+    #repetition = new Repetition(() => this.#look(), RARE_REFRESH_MILLIS);
     #said = element('p', {class: 'said', role: 'status'});
+    #notice = new CoverageNotice(() => this.#look());
+    #footnote = element('p', {class: 'said'});
     #untrimmed = element('p', {class: 'warning untrimmed', hidden: true});
     #paused = element('p', {class: 'warning paused', hidden: true});
     #none = emptiness('No retention policies', element('p', {}, 'Events are kept until you trim their stream.'));
@@ -27,19 +31,18 @@ export class RetentionView {
     #countField = field('', this.#count);
     #problem = element('div', {});
     #form;
-    #known = [];
     #isPreviewing = false;
 
     constructor(session) {
         this.#session = session;
         this.#form = element('form', {class: 'rule', hidden: true, 'aria-label': 'New retention policy', submit: (event) => {
             event.preventDefault();
-            this.#preview(() => this.#askToAdd());
+            this.#preview((policies) => this.#askToAdd(policies));
         }}, field('Stream ID or prefix*', this.#pattern), field('Keep', this.#kind), this.#countField,
             element('button', {}, 'Add policy …'));
         this.element = element('section', {class: 'page', 'aria-labelledby': 'retention-title'},
-            element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#paused, this.#untrimmed,
-            this.#none, this.#rules.element, this.#form, this.#problem);
+            element('h1', {id: 'retention-title'}, 'Retention'), this.#said, this.#notice.element, this.#paused, this.#untrimmed,
+            this.#none, this.#rules.element, this.#footnote, this.#form, this.#problem);
         this.#none.hidden = true;
         this.#showKind();
     }
@@ -53,7 +56,11 @@ export class RetentionView {
         this.#repetition.stop();
     }
 
-    /** A dry run can be slow, so clicks are ignored until its dialog opens. */
+    /**
+     * A dry run can be slow, so clicks are ignored until its dialog opens.
+     *
+     * @param openDialog receives the current policies, which may differ from those on the page
+     */
     async #preview(openDialog) {
         if (this.#isPreviewing) {
             return;
@@ -61,7 +68,7 @@ export class RetentionView {
         this.#isPreviewing = true;
         this.#problem.replaceChildren(element('p', {class: 'said', role: 'status'}, 'Running the dry run …'));
         try {
-            await openDialog();
+            await openDialog(await this.#readPolicies());
             this.#problem.replaceChildren();
         } catch (problem) {
             this.#problem.replaceChildren(failure(problem));
@@ -77,40 +84,51 @@ export class RetentionView {
         this.#countField.firstChild.textContent = this.#kind.value === 'days' ? 'Days' : 'Events per stream';
     }
 
-    async #look() {
-        try {
-            this.#known = (await this.#session.call('ERETAIN'))
-                .map((rule) => ({...rule, pattern: text(rule.pattern), keep: text(rule.keep)}));
-            const gone = this.#known.reduce((sum, rule) => sum + Number(rule.gone), 0);
-            this.#said.textContent = this.#known.length === 0 ? ''
-                : `${counted(this.#known.length, 'policy', 'policies')}, ${counted(gone, 'event')} expired. The longest matching pattern applies to each stream.`;
-            const warning = this.#known.find((rule) => rule.warning)?.warning;
-            this.#paused.hidden = !warning;
-            this.#paused.textContent = warning ? `${text(warning)}.` : '';
-            this.#none.hidden = this.#known.length > 0;
-            this.#form.hidden = false;
-            this.#rules.show(this.#known.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule),
-                rule.gone === null ? '' : count(rule.gone), rule.oldest === null ? '' : time(rule.oldest),
-                element('button', {type: 'button', class: 'link', click: () => this.#preview(() => this.#askToRemove(rule.pattern))}, 'Remove …')]));
-            await this.#showUntrimmed();
-        } catch (problem) {
-            this.#said.replaceChildren(failure(problem, () => this.#look()));
-        }
+    async #readPolicies() {
+        return (await this.#session.call('ERETAIN')).map((rule) => ({...rule, pattern: text(rule.pattern), keep: text(rule.keep)}));
     }
 
-    async #showUntrimmed() {
-        const info = await this.#session.call('INFO', 'stats').catch(() => ''); // a user may lack the right
-        const streams = Number(fieldsOf(info).get('untrimmed_streams') ?? 0);
+    async #look() {
+        const coverage = new Coverage();
+        const [policies, fields, readsAllStreams] = await Promise.all([
+            coverage.attempt('retention policies', () => this.#readPolicies()),
+            coverage.attempt('ignored XADD trim options', () => readInfo(this.#session, 'stats')),
+            coverage.checkStreamAccess(this.#session, 'policies and events'),
+        ]);
+        this.#notice.show(coverage);
+        this.#none.hidden = policies?.length !== 0 || !readsAllStreams;
+        this.#form.hidden = policies === null;
+        this.#showPolicies(policies ?? []);
+        this.#showUntrimmed(Number(fields?.get('untrimmed_streams') ?? 0));
+    }
+
+    #showPolicies(policies) {
+        const gone = policies.reduce((sum, rule) => sum + Number(rule.gone), 0);
+        const expired = `${policies.some((rule) => rule.gone === null) ? 'at least ' : ''}${counted(gone, 'event')} expired`;
+        this.#said.textContent = policies.length === 0 ? ''
+            : `${counted(policies.length, 'policy', 'policies')}, ${expired}. The longest matching pattern applies to each stream.`;
+        this.#footnote.textContent = policies.length === 0 ? ''
+            : `As of ${clock(Date.now())}. The numbers of expired events are estimates: they can miss the last ten minutes of another node, or before a crash. `
+                + 'The oldest event is that of up to 1,000 streams of the policy.';
+        const warning = policies.find((rule) => rule.warning)?.warning;
+        this.#paused.hidden = !warning;
+        this.#paused.textContent = warning ? `${text(warning)}.` : '';
+        this.#rules.show(policies.map((rule) => [element('bdi', {}, rule.pattern), keptBy(rule),
+            rule.gone === null ? 'unknown' : count(rule.gone), rule.oldest === null ? '' : time(rule.oldest),
+            element('button', {type: 'button', class: 'link', click: () => this.#preview((current) => this.#askToRemove(rule.pattern, current))}, 'Remove …')]));
+    }
+
+    #showUntrimmed(streams) {
         this.#untrimmed.hidden = streams === 0;
-        this.#untrimmed.textContent = `Since this node started, it has ignored XADD trim options for ${counted(streams, 'stream')}. `
+        this.#untrimmed.textContent = `Since this node started, it has ignored XADD trim options for ${streams < MAX_UNTRIMMED_STREAMS ? '' : 'at least '}${counted(streams, 'stream')}. `
             + 'The server log names the first of these streams. To allow trimming, add a policy that keeps events “until XADD trims”.';
     }
 
-    async #askToAdd() {
+    async #askToAdd(policies) {
         const pattern = this.#pattern.value;
         const rule = {keep: this.#kind.value, count: this.#count.disabled ? null : Number(this.#count.value)};
         const words = [rule.keep.toUpperCase(), ...rule.count === null ? [] : [rule.count]];
-        const earlier = this.#known.find((other) => other.pattern === pattern);
+        const earlier = policies.find((other) => other.pattern === pattern);
         const isForAll = pattern === EVERYTHING;
         const preview = await this.#session.call('ERETAIN', pattern, ...words, 'DRYRUN');
         const show = () => question.show(isForAll ? 'Add a policy for all streams?' : 'Add this policy?', 'Add policy', typed.value === pattern);
@@ -129,10 +147,10 @@ export class RetentionView {
         show();
     }
 
-    async #askToRemove(pattern) {
+    async #askToRemove(pattern, policies) {
         const preview = await this.#session.call('ERETAIN', pattern, 'REMOVE', 'DRYRUN');
-        const ofBaseStream = this.#known.find((other) => `${other.pattern}~` === pattern);
-        const next = ofBaseStream ?? this.#known.filter((other) => other.pattern !== pattern && other.pattern.endsWith('*')
+        const ofBaseStream = policies.find((other) => `${other.pattern}~` === pattern);
+        const next = ofBaseStream ?? policies.filter((other) => other.pattern !== pattern && other.pattern.endsWith('*')
             && pattern.startsWith(other.pattern.slice(0, -1))).toSorted((a, b) => b.pattern.length - a.pattern.length)[0];
         new Question([element('p', {}, 'Expired events are not restored. From now on, ', named(pattern),
             ...next ? [' follows the policy ', named(next.pattern), `, which keeps ${keptBy(next)}`,

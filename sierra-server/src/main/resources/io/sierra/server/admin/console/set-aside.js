@@ -1,4 +1,6 @@
+import {isParked} from './backlog.js';
 import {announce, element, emptiness} from './dom.js';
+import {explain, isDenial} from './errors.js';
 import {address} from './place.js';
 import {Question, named} from './question.js';
 import {text} from './resp.js';
@@ -72,7 +74,7 @@ export class SetAside {
 
     #row(failed) {
         failed.output = element('span', {class: 'outcome'}, failed.outcome);
-        return [...failureCells(failed), element('time', {}, time(failed.time)), !this.#mayChange ? '' : [failed.output,
+        return [...failureCells(failed), failed.time ? element('time', {}, time(failed.time)) : 'unknown', !this.#mayChange ? '' : [failed.output,
             giveOutButton(() => this.redeliver(failed.stream_id)),
             element('button', {type: 'button', class: 'skip', click: () => this.#askToSkip(failed)}, 'Skip …')]];
     }
@@ -97,10 +99,6 @@ function mark(failed, outcome) {
     failed.output?.replaceChildren(failed.outcome);
 }
 
-function isParked(failed) {
-    return !failed.next_attempt;
-}
-
 function reasonOf({reason, cause}) {
     return text(reason ?? CAUSES[text(cause)] ?? '') || 'No reason given.';
 }
@@ -112,9 +110,14 @@ export function pauseTable(pauses) {
     return table.element;
 }
 
-/** Returns a notice for each group that has parked or delayed an event. Returns none if ESUBS fails, as it does without permission. */
+/** Returns a notice for each group that has parked or delayed an event. Returns none to a user who may not list groups. */
 export async function failureNotices(session, {stream_id: stream, stream_version: version, partition_id: partition}) {
-    const groups = await session.call('ESUBS', 'GROUPS', 'STREAM', stream).catch(() => []);
+    let groups;
+    try {
+        groups = await session.call('ESUBS', 'GROUPS', 'STREAM', stream);
+    } catch (problem) {
+        return isDenial(problem) ? [] : [element('p', {class: 'limitation'}, `It is unknown whether a group has parked this event. ${explain(problem)}`)];
+    }
     return groups.flatMap(({group, set_aside: streams = []}) => streams
         .filter((one) => one.partition_id === partition && one.stream_version === version)
         .map((one) => element('div', {class: isParked(one) ? 'set-aside problem' : 'set-aside deadline'}, element('p', {},
@@ -136,7 +139,7 @@ function failureCells(failed) {
 export function giveOutButton(giveOut, disabled = false) {
     const button = element('button', {type: 'button', disabled, click: async () => {
         button.disabled = true;
-        await giveOut().then(announce, (problem) => announce(problem.message, true));
+        await giveOut().then(announce, (problem) => announce(explain(problem), true));
         button.disabled = false;
     }}, 'Redeliver');
     return button;

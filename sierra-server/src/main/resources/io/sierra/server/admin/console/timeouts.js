@@ -23,3 +23,9 @@ export const SLOW_REFRESH_MILLIS = 10_000;
 
 /** A live list collects new events and deletions for this long before it draws them. */
 export const DRAW_MILLIS = 200;
+
+/** The time between two refreshes that examine many streams or events. */
+export const RARE_REFRESH_MILLIS = 30_000;
+
+/** The time between two refreshes of the list of deadlines. */
+export const DEADLINES_REFRESH_MILLIS = 5000;

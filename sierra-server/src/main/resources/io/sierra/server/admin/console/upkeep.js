@@ -1,12 +1,15 @@
+import {describeBacklog, listPartitionGroups, listStreamGroups} from './backlog.js';
+import {Coverage} from './coverage.js';
 import {element} from './dom.js';
-import {fieldsOf} from './info.js';
+import {explain, isDenial} from './errors.js';
+import {readInfo} from './info.js';
 import {address} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
+import {serverNow} from './server-clock.js';
+import {SideConnection} from './side-connection.js';
 import {clock, count, counted, duration, size, time} from './text.js';
-
-/** Time between two looks, each of which asks all nodes. */
-const LOOK_MILLIS = 10_000;
+import {SLOW_REFRESH_MILLIS} from './timeouts.js';
 
 // The limits are those of the alerts in deploy/prometheus.
 export const OLD_BACKUP_MILLIS = 26 * 3_600_000;
@@ -20,19 +23,17 @@ const MOST_GROUPS = 8;
 export class Upkeep {
     #session;
     #onReplies;
-    #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
+    #repetition = new Repetition(() => this.#look(), SLOW_REFRESH_MILLIS);
     #backup = new Card('Last successful backup');
     #erasures = new Card('Pending deletions');
     #groups = new Card('Consumer groups');
     #archive = new Card('Cold storage');
     #compression = new Card('Compression');
-    #eraseDelayMillis = Infinity;
-    #isWanted = false;
 
-    /** One of its own: an answer that waits for a node holds up those behind it. */
+    /** Null while stopped. */
     #connection = null;
 
-    /** @param onReplies receives the replies of each refresh. The caller then lists the problems of consumer groups */
+    /** @param onReplies receives the replies and the coverage of each refresh. The caller then lists the problems of consumer groups */
     constructor(session, onReplies = null) {
         this.#session = session;
         this.#onReplies = onReplies;
@@ -43,78 +44,83 @@ export class Upkeep {
     }
 
     start() {
-        this.#isWanted = true;
+        this.#connection ??= new SideConnection(this.#session);
         this.#repetition.start();
     }
 
     stop() {
-        this.#isWanted = false;
         this.#repetition.stop();
         this.#connection?.close();
+        this.#connection = null;
+    }
+
+    refresh() {
+        this.#repetition.stop();
+        this.#repetition.start();
     }
 
     async #look() {
-        await this.#backup.show(async () => {
-            const fields = fieldsOf(await this.#call('INFO', 'persistence', 'cluster'));
-            this.#eraseDelayMillis = Number(fields.get('erase_delay_ms'));
-            await this.#archive.show(async () => archiveLines(fields));
-            await this.#compression.show(async () => compressionLines(fields));
+        const connection = this.#connection;
+        const coverage = new Coverage();
+        const replies = {};
+        let fields = null;
+        await this.#backup.show(coverage, async () => {
+            fields = await readInfo(connection, 'persistence', 'cluster');
             return backupLines(fields, Boolean(this.#onReplies));
         });
-        const replies = {eraseDelayMillis: this.#eraseDelayMillis};
-        await this.#groups.show(async () => {
-            replies.groups = await this.#call('ESUBS', 'GROUPS');
-            replies.workers = await this.#call('ESUBS', 'WORKERS', 0);
-            replies.subscriptions = this.#onReplies ? await this.#call('ESUBS', 'POSITIONS', 1) : [];
-            return groupLines(replies.groups, replies.workers, !this.#onReplies);
+        this.#archive.draw(fields ? archiveLines(fields) : []);
+        this.#compression.draw(fields ? compressionLines(fields) : []);
+        replies.eraseDelayMillis = fields ? Number(fields.get('erase_delay_ms')) : Infinity;
+        const readsAllStreams = await coverage.checkStreamAccess(connection, 'event names, consumers and deadlines');
+        await this.#groups.show(coverage, async () => {
+            replies.groups = await listPartitionGroups(connection, coverage);
+            replies.workers = await listStreamGroups(connection, coverage, 0);
+            replies.subscriptions = this.#onReplies ? await connection.call('ESUBS', 'POSITIONS', 1) : [];
+            const lines = groupLines(replies.groups, replies.workers, !this.#onReplies);
+            if (!readsAllStreams) {
+                return [...lines, line('Only the groups that you may read are listed', false)];
+            }
+            return lines.length > 0 ? lines : [line('None', false)];
         });
-        await this.#erasures.show(async () => {
-            replies.erasures = await this.#call('EERASED');
-            return erasureLines(replies.erasures, this.#eraseDelayMillis);
+        await this.#erasures.show(coverage, async () => {
+            replies.erasures = await connection.call('EERASED');
+            return erasureLines(replies.erasures, replies.eraseDelayMillis);
         });
-        const titles = (isChosen) => [this.#groups, this.#erasures].filter(isChosen).map(({title}) => title);
-        this.#onReplies?.({...replies, forbidden: titles((card) => card.isRefused), failures: titles((card) => card.hasFailed && !card.isRefused)});
-    }
-
-    async #call(...words) {
-        if (this.#isWanted && !this.#connection?.isOpen) {
-            this.#connection = await this.#session.another();
+        if (connection === this.#connection) {
+            this.#onReplies?.(replies, coverage);
+        } else if (this.#connection) {
+            await this.#look(); // stopped and started in the meantime, which has closed the connection
         }
-        if (!this.#isWanted) {
-            this.#connection?.close();
-        }
-        return this.#connection.call(...words);
     }
 }
 
 /** A heading and some lines; nothing without lines, or for a user who may not know them. */
 class Card {
+    #title;
     #lines = element('ul', {}, line('…', false));
-    isRefused = false;
-    hasFailed = false;
 
     constructor(title) {
-        this.title = title;
+        this.#title = title;
         this.element = element('section', {'aria-label': title}, element('h3', {}, title), this.#lines);
     }
 
     /** @param find gives the lines */
-    async show(find) {
-        if (this.isRefused) {
-            return;
+    async show(coverage, find) {
+        try {
+            this.draw(await find());
+        } catch (problem) {
+            coverage.failures.push({subject: this.#title.toLowerCase(), problem});
+            this.draw(isDenial(problem) ? [] : [line('Unavailable', true, explain(problem))]);
         }
-        this.hasFailed = false;
-        const lines = await find().catch((problem) => {
-            this.isRefused = problem.code === 'NOPERM';
-            this.hasFailed = true;
-            return [line('Unavailable', false, problem.message)];
-        });
+    }
+
+    draw(lines) {
         const fresh = element('ul', {}, lines);
         if (!fresh.isEqualNode(this.#lines)) {
             this.#lines.replaceWith(fresh);
             this.#lines = fresh;
         }
-        this.element.hidden = this.isRefused || lines.length === 0;
+        this.element.hidden = lines.length === 0;
     }
 }
 
@@ -123,8 +129,9 @@ function line(words, needsSomebody, ...details) {
         details.filter(Boolean).map((detail) => element('small', {}, detail)));
 }
 
-function since(millis) {
-    return duration(Math.max(0, Date.now() - millis) / 1000);
+/** The time that has passed since a time of the server. */
+export function since(millis) {
+    return duration(Math.max(0, serverNow() - millis) / 1000);
 }
 
 /** Returns the last backup of each kind. A cluster node cannot tell a stopped backup from one that uses another node. */
@@ -135,7 +142,7 @@ export function backupsByKind(fields) {
         ['dir', '--dir', OLD_BACKUP_MILLIS],
     ].filter(([kind]) => fields.has(`backup_time_${kind}`)).map(([kind, name, maxAge]) => {
         const millis = 1000 * Number(fields.get(`backup_time_${kind}`));
-        return {kind, name, millis, hasStopped: !fields.has('cluster_this_node') && Date.now() - millis > maxAge};
+        return {kind, name, millis, hasStopped: !fields.has('cluster_this_node') && serverNow() - millis > maxAge};
     });
 }
 
@@ -150,7 +157,7 @@ function backupLines(fields, isProblemListed) {
             ? line(`Rejected (${last.name})`, last.hasStopped, others)
             : line(`${since(last.millis)} ago (${last.name})`, last.hasStopped, time(last.millis), others));
     }
-    return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
+    return [millis > 0 ? line(`${since(millis)} ago`, serverNow() - millis > OLD_BACKUP_MILLIS, time(millis), others)
         : isProblemListed && !isCluster ? line('Run sierradb backup to create one', false)
             : line(isCluster ? 'None recorded on this node' : 'None recorded', !isCluster, others)];
 }
@@ -180,20 +187,21 @@ function compressionLines(fields) {
 
 /** Takes one node's entry in the reply to EERASED. */
 export function isErasureStuck({waiting, oldest, waits_for: problem}, delayMillis) {
-    return waiting > 0 && (text(problem) !== '' || (oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS));
+    return waiting > 0 && (text(problem) !== '' || (oldest !== null && serverNow() - oldest > delayMillis + LATE_ERASURE_MILLIS));
 }
 
 /** Nodes that say the same have one line. */
 function erasureLines(nodes, delayMillis) {
     const alike = Map.groupBy(nodes.filter(({waiting}) => waiting !== 0), (one) => `${one.waiting} ${text(one.waits_for)}`);
     const lines = [...alike.values()].map((same) => {
-        const [{waiting, oldest, waits_for: problem}] = same;
+        const [{waiting, waits_for: problem}] = same;
+        const oldest = Math.min(...same.map((one) => one.oldest ?? Infinity));
         const names = `${same.length === 1 ? 'node' : 'nodes'} ${same.map(({node}) => node).join(', ')}`;
         if (waiting === null) {
             return line(`Unknown for ${names}`, true, text(problem));
         }
         return line(`${count(waiting)} pending${nodes.length > 1 ? ` on ${names}` : ''}`,
-            isErasureStuck(same[0], delayMillis), oldest !== null && `The oldest was requested ${since(oldest)} ago.`, text(problem));
+            same.some((one) => isErasureStuck(one, delayMillis)), oldest < Infinity && `The oldest was requested ${since(oldest)} ago.`, text(problem));
     });
     return lines.length > 0 ? lines : [line('None', false)];
 }
@@ -209,13 +217,13 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
     const shown = groups
         .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
         .slice(0, MOST_GROUPS)
-        .map(({group, stream_id: stream, lag, detail, troubles}) => line(
-            [element('a', {href: address('consumers', null, {group: stream ? null : text(group)})}, text(group)), lag === null ? ': lag unknown' : `: ${counted(lag, 'event')} behind`],
-            showsTroubles && troubles.length > 0, detail, ...showsTroubles ? troubles : []));
+        .map((one) => line(
+            [element('a', {href: address('consumers', null, {group: one.stream_id ? null : text(one.group)})}, text(one.group)), `: ${describeBacklog(one)}`],
+            showsTroubles && one.troubles.length > 0, one.detail, ...showsTroubles ? one.troubles : []));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
     }
-    return shown.length > 0 ? shown : [line('None', false)];
+    return shown;
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
@@ -224,7 +232,7 @@ export function troublesOf({members, unreadable, last_timeout: timeout, parked_s
     return [
         members.length === 0 && 'The group has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
-        timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
+        timeout && serverNow() - timeout.time < RECENT_TIMEOUT_MILLIS
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
         parked > 0 && `${counted(parked, 'stream')} parked.`,
         delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
