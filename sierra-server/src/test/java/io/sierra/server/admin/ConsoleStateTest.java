@@ -125,7 +125,9 @@ final class ConsoleStateTest {
     @Test
     void snapshotsAndSystemStreams_areFoldedOnlyIfNamed() throws IOException {
         appendTens("cart-1", 2);
-        appendTens("cart-1~", 3);
+        for (int i = 0; i < 3; i++) {
+            call("EAPPEND", "cart-1~", "Snapshot", "{\"n\":10}");
+        }
         appendTens("$console", 1);
         appendTens("$processor-totals-1", 1);
         call("ETRIM", "cart-1~", "KEEP", "1");
@@ -135,6 +137,38 @@ final class ConsoleStateTest {
         assertThat(sumOf("")).isEqualTo("20");
         assertThat(browser.textOf(CAVEATS + ":not(:empty), .unwatched")).isEmpty();
         assertThat(sumOf("stream=cart-1~")).isEqualTo("10");
+
+        appendTens("notes~", 1);
+        assertThat(sumOf("")).isEqualTo("20");
+        assertThat(browser.textOf(CAVEATS)).contains("1 event is not included");
+    }
+
+    @Test
+    void changesThatTheServerCannotReport_areNamed() throws IOException {
+        client.call("EAPPEND", "request:a", "Added", "{\"n\":10,\"city\":\"Köln\"}"); // Latin-1
+
+        assertThat(sumOf("prefix=request:")).isEqualTo("10");
+        assertThat(browser.textOf(CAVEATS)).contains("does not report whether", "not UTF-8");
+    }
+
+    @Test
+    void slider_replaysAFunctionThatKeepsItsOwnData() throws IOException {
+        appendTens("cart-1", 5);
+        String code = "let sum = 0; function project(_, event) { return sum += event.payload.n; }";
+        openState("stream=cart-1&run=1&code=" + URLEncoder.encode(code, UTF_8));
+        browser.await(RESULT, "50");
+
+        browser.evaluate(
+                """
+                for (const position of [4, 3, 2]) {
+                    const slider = document.querySelector('.state input[type=range]');
+                    slider.value = position;
+                    slider.dispatchEvent(new Event('input'));
+                }
+                """);
+
+        browser.await(".state output", "2, at");
+        assertThat(browser.textOf(RESULT)).isEqualTo("20");
     }
 
     @Test

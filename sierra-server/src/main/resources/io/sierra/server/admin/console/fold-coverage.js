@@ -19,6 +19,9 @@ export const NO_EVENTS = ['NAMES', 1, '$console-no-event'];
 /** Only a permission for all streams covers this prefix. */
 const ARBITRARY_PREFIX = '*';
 
+/** EFEED reports no gaps in the streams with these prefixes. */
+const WITHOUT_GAPS = ['$', 'request:'];
+
 const REMOVED = 'trimmed, expired, deleted or lost';
 
 /** The coverage of one run. Call {@link begin}, then {@link select} with each part of the events, then {@link finish}. */
@@ -36,6 +39,10 @@ export class Coverage {
     #erased = 0;
     #skippedVersions = 0;
     #failedChecks = [];
+    #isStopped = false;
+
+    /** The events of snapshot streams that are not named like snapshots. */
+    #otherTildeEvents = 0;
 
     /**
      * @param {Client} client
@@ -61,6 +68,7 @@ export class Coverage {
      */
     select(events) {
         const included = events.filter((event) => this.#includes(event.stream_id));
+        this.#otherTildeEvents += events.filter((event) => !this.#includes(event.stream_id) && isOtherTildeEvent(event)).length;
         for (const event of included) {
             const stream = streamKey(event.stream_id, event.partition_key);
             this.#skippedVersions += event.stream_version - (this.#nextVersions.get(stream) ?? 0);
@@ -85,7 +93,13 @@ export class Coverage {
         const reasons = this.#scope.stream ? [this.#removedFromStream()]
             : await Promise.all([this.#check(this.#removedFromStreams()), this.#check(this.#unreadableStreams())]);
         const failures = new Set(this.#failedChecks.map((problem) => `Events may be missing, because a check failed. ${explain(problem)}`));
-        return [this.#erased > 0 && missing(this.#erased, 'erased'), ...reasons, ...failures].filter(Boolean);
+        const excluded = this.#otherTildeEvents > 0 && `${counted(this.#otherTildeEvents, 'event is', 'events are')} not included, `
+            + 'because a stream whose ID ends with ~ counts as a snapshot stream. To include such a stream, select it by its ID.';
+        return [this.#erased > 0 && missing(this.#erased, 'erased'), ...reasons, ...failures, excluded].filter(Boolean);
+    }
+
+    stop() {
+        this.#isStopped = true;
     }
 
     /** Snapshots and saved functions are no application events, so the scope must name them. inOrder omits system streams. */
@@ -122,7 +136,11 @@ export class Coverage {
         if (!this.#hasTimeRange && this.#skippedVersions > 0) {
             return `At least ${missing(this.#skippedVersions, REMOVED)}`;
         }
-        return await this.#hasGap() && `Events that could belong to this result are missing (${REMOVED}). Their number is unknown.`;
+        if (WITHOUT_GAPS.some((prefix) => this.#scope.prefix?.startsWith(prefix))) {
+            return `The server does not report whether events of these streams were ${REMOVED}.`;
+        }
+        return await this.#hasGap() && `Events that could belong to this result are missing (${REMOVED}). Their number is unknown`
+            + (this.#scope.until === null ? '.' : ', and they may be newer than the time range.');
     }
 
     async #hasGap() {
@@ -130,7 +148,7 @@ export class Coverage {
         const filter = [...prefix ? ['STREAMPREFIX', prefix] : [], ...NO_EVENTS, 'COMPLETE'];
         try {
             let page = await this.#client.call('EFEED', ...since ? ['FROM', 'TIME', new Date(since).toJSON()] : [], ...filter);
-            while (!page.caught_up) {
+            while (!page.caught_up && !this.#isStopped) {
                 page = await this.#client.call('EFEED', 'AFTER', page.token, ...filter);
             }
             return false;
@@ -173,4 +191,12 @@ function streamKey(id, partitionKey) {
  */
 function missing(events, cause) {
     return `${counted(events, 'event is', 'events are')} missing (${cause}).`;
+}
+
+/**
+ * @param {{stream_id: string, event_name: string}} event
+ * @returns {boolean} true for an event of a snapshot stream that may be an application's event
+ */
+function isOtherTildeEvent(event) {
+    return event.stream_id.endsWith('~') && event.event_name !== 'Snapshot' && !isErased(event);
 }

@@ -12,6 +12,7 @@ const MAY_BE_JSON = /^\s*(?:[[{"]|(?:-?\d[\d.eE+-]*|true|false|null)\s*$)/;
 
 /** All events, as fold.js packs them. */
 const batches = [];
+let source = '';
 let fold = null;
 
 /** After the first events, so many of them. */
@@ -24,13 +25,14 @@ let next = {batch: 0, number: 0, letter: 0};
 /** Of the event that the function has got last, which may change the event itself. */
 let last = null;
 
-/** How many payloads of the applied events are not JSON, and how many of their numbers were rounded. */
-let inexact = {textPayloads: 0, roundedNumbers: 0};
+/** How many payloads of the applied events are not JSON or not UTF-8, and how many of their numbers were rounded. */
+let inexact = {textPayloads: 0, garbledPayloads: 0, roundedNumbers: 0};
 
 self.onmessage = ({data}) => {
     try {
         if ('source' in data) {
-            fold = compile(data.source);
+            source = data.source;
+            fold = compile(source);
         } else if ('batch' in data) {
             batches.push(data.batch);
             advanceTo(Infinity);
@@ -64,11 +66,12 @@ function compile(source) {
 
 function advanceTo(end) {
     if (end < position) {
+        fold = compile(source); // the code may keep data outside its state
         state = undefined;
         position = 0;
         next = {batch: 0, number: 0, letter: 0};
         last = null;
-        inexact = {textPayloads: 0, roundedNumbers: 0};
+        inexact = {textPayloads: 0, garbledPayloads: 0, roundedNumbers: 0};
     }
     while (position < end && next.batch < batches.length) {
         if (next.number === batches[next.batch].numbers.length) {
@@ -104,6 +107,8 @@ function readPayload(text) {
     const value = read(text);
     if (value === text && text !== '') {
         inexact.textPayloads++;
+    } else if (text.includes('\ufffd')) {
+        inexact.garbledPayloads++;
     }
     return value;
 }

@@ -38,6 +38,10 @@ export class Fold {
     #onProblem;
     #connection = null;
 
+    /** The position that the worker is computing, and the latest one that was asked for. A rewind replays all events. */
+    #requested = null;
+    #wanted = null;
+
     /**
      * @param onRead told how many events there are so far
      * @param onState told the state, after how many events, the time of the last one, and what was inexact
@@ -54,6 +58,11 @@ export class Fold {
                 onRead(data.read);
             } else {
                 onState(data);
+                const isOutdated = this.#wanted !== this.#requested;
+                this.#requested = null;
+                if (isOutdated) {
+                    this.show(this.#wanted);
+                }
             }
         });
         this.#worker.addEventListener('error', (event) => this.#fail({message: event.message ?? 'The function could not be started.'}));
@@ -98,7 +107,11 @@ export class Fold {
 
     /** Asks for the state after so many events. */
     show(at) {
-        this.#worker.postMessage({at});
+        this.#wanted = at;
+        if (this.#requested === null) {
+            this.#requested = at;
+            this.#worker.postMessage({at});
+        }
     }
 
     stop() {

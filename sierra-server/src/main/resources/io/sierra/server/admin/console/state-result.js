@@ -50,6 +50,7 @@ export class StateResult {
         const coverage = new Coverage(this.#session, inputs.scope);
         const run = {
             began: Date.now(),
+            coverage,
             fold: new Fold({
                 onRead: (read) => this.#said.textContent = `${counted(read, 'event')} …`,
                 onState: (state) => this.#show(state),
@@ -91,6 +92,7 @@ export class StateResult {
     close() {
         this.#run?.fold.stop();
         this.#run?.erasures.stop();
+        this.#run?.coverage.stop();
         this.#run = null;
     }
 
@@ -113,7 +115,7 @@ export class StateResult {
             run.isShown = true;
             this.#onRunning(false);
             this.#said.textContent = `${counted(run.length, 'event')} in ${seconds(Date.now() - run.began)}, as of ${time(run.began)}. `
-                + 'The result does not update live.';
+                + 'It may include some events that were appended during the run, and does not update live.';
             this.#slider.max = String(run.length);
             this.#slider.value = String(run.length);
             this.#sliderField.hidden = run.length === 0;
@@ -161,13 +163,14 @@ function caveat(sentence) {
 }
 
 /**
- * @param {{textPayloads: number, roundedNumbers: number}} inexact
+ * @param {{textPayloads: number, garbledPayloads: number, roundedNumbers: number}} inexact
  * @returns {string[]}
  */
-function inexactnessOf({textPayloads, roundedNumbers}) {
+function inexactnessOf({textPayloads, garbledPayloads, roundedNumbers}) {
     return [
         textPayloads > 0 && `${counted(textPayloads, 'payload is', 'payloads are')} not JSON. `
             + 'The function received text instead, in which \ufffd replaces bytes that are not UTF-8.',
+        garbledPayloads > 0 && `${counted(garbledPayloads, 'payload contains', 'payloads contain')} \ufffd, which replaces bytes that are not UTF-8.`,
         roundedNumbers > 0 && `${counted(roundedNumbers, 'number in the events was', 'numbers in the events were')} rounded to 64-bit floating point.`,
     ].filter(Boolean);
 }
