@@ -40,7 +40,7 @@ export class Arrivals {
     async take() {
         const {find} = this.#scope;
         const events = this.subscription.take().filter((event) => this.#fits(event));
-        return (find ? await withText(this.#connection, events, find) : events).map(beginningOf);
+        return (find ? await withText(this.#connection, events, this.#scope) : events).map(beginningOf);
     }
 
     #fits(event) {

@@ -86,7 +86,7 @@ export class Connection extends EventTarget {
             this.#isClosed = true;
             clearTimeout(this.#timer);
             this.#socket.close();
-            this.#waiting.splice(0).forEach((one) => one.reject(problem));
+            this.#waiting.splice(0).forEach(({reject, words}) => reject(Object.assign(new ConnectionLost(problem.message), {words})));
             this.dispatchEvent(new CustomEvent('close', {detail: problem}));
         }
     }

@@ -1,17 +1,21 @@
 import {allOf} from './errors.js';
 import {pageOf} from './events.js';
+import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Subscription} from './subscription.js';
 import {clock} from './text.js';
-import {DRAW_MILLIS} from './timeouts.js';
+import {DRAW_MILLIS, HEARTBEAT_MILLIS} from './timeouts.js';
 import {concerns, Tombstones} from './tombstones.js';
 
 const TOMBSTONE_STREAM = '$erased';
 
+/** Bounds the memory of a page that stays open. */
+const MAX_TOMBSTONES = 200_000;
+
 /**
  * Follows erasures, trims and expirations, so that a view can remove what it has read earlier.
  *
- * Events: `deletion` after tombstones have arrived, and `gap` when {@link gap} is set.
+ * Events: `deletion` after tombstones have arrived, and `gap` when {@link gap} changes.
  */
 export class Deletions extends EventTarget {
     #stream;
@@ -19,7 +23,10 @@ export class Deletions extends EventTarget {
     #connection = null;
     #subscription = null;
     #timer = null;
+    #received = 0;
+    #hasFailed = false;
     #isClosed = false;
+    #watch;
 
     /**
      * Read events only after this, or a deletion in between would be missed. Never fails.
@@ -42,6 +49,7 @@ export class Deletions extends EventTarget {
     constructor(session, {stream, key} = {}) {
         super();
         this.#stream = stream;
+        this.#watch = new Repetition(() => this.#checkSilence(session), HEARTBEAT_MILLIS);
         this.ready = this.#subscribe(session, key || '*').catch((problem) => this.#fail(problem));
     }
 
@@ -56,6 +64,7 @@ export class Deletions extends EventTarget {
     close() {
         this.#isClosed = true;
         clearTimeout(this.#timer);
+        this.#watch.stop();
         this.#connection?.close();
     }
 
@@ -73,6 +82,17 @@ export class Deletions extends EventTarget {
             // A subscription silently skips a stream that the user may not read, whereas a scan fails.
             pageOf(this.#connection, TOMBSTONE_STREAM, {count: 1, key: partitions === '*' ? null : partitions}),
         ]);
+        if (!this.#isClosed && !this.#hasFailed) {
+            this.#watch.start();
+        }
+    }
+
+    /** A node that cannot reach the others still answers, so the session reports no outage. */
+    #checkSilence(session) {
+        const isSilent = this.#subscription.isSilent && !session.outage;
+        if (isSilent !== (this.gap !== null)) {
+            this.#setGap(isSilent ? new Error('The server has stopped reporting changes, as a node does that cannot reach the others.') : null);
+        }
     }
 
     #take() {
@@ -85,14 +105,25 @@ export class Deletions extends EventTarget {
         if (tombstones.length > 0) {
             this.dispatchEvent(new Event('deletion'));
         }
+        this.#received += tombstones.length;
+        if (this.#received > MAX_TOMBSTONES) {
+            this.#fail(new Error('Too many deletions have arrived since the page was loaded.'));
+        }
     }
 
     #fail(problem) {
-        if (!this.#isClosed && this.gap === null) {
-            const since = this.#subscription?.lastPushTime ?? Date.now();
-            this.gap = {effect: `Events that were erased or deleted after ${clock(since)} may still be shown.`, problem};
+        if (!this.#isClosed && !this.#hasFailed) {
+            this.#hasFailed = true;
+            this.#watch.stop();
             this.#connection?.close();
-            this.dispatchEvent(new Event('gap'));
+            this.#setGap(problem);
         }
+    }
+
+    /** @param {Error | null} problem */
+    #setGap(problem) {
+        const since = this.#subscription?.lastPushTime ?? Date.now();
+        this.gap = problem && {effect: `Events that were erased or deleted after ${clock(since)} may still be shown.`, problem};
+        this.dispatchEvent(new Event('gap'));
     }
 }

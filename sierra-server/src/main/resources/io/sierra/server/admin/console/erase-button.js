@@ -1,5 +1,5 @@
 import {announce, element, failure, field} from './dom.js';
-import {explain} from './errors.js';
+import {explain, isTemporary} from './errors.js';
 import {counted} from './text.js';
 
 /** What an erasure removes when, as in docs/operate/gdpr.md. */
@@ -42,7 +42,7 @@ export class EraseButton {
     /** The server rejects a reversed range only after it has checked the user and the stream. */
     #mayErase(range) {
         return this.#erase({...range, first: 1, last: 0})
-            .then(() => true, (problem) => problem.message.includes('the range is reversed'));
+            .then(() => true, (problem) => isTemporary(problem) || problem.message.includes('the range is reversed'));
     }
 
     #erase({stream, key, first, last}) {

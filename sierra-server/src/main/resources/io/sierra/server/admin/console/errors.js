@@ -8,6 +8,9 @@ const DENIED_PREFIX = 'NOPERM ERASURES needs permission';
 const DENIED_GROUP = /needs permission to (read|append to) the stream (\$group-.+)$/s;
 const DENIED_POLICY = /ERETAIN needs permission to append to every stream that matches (.*?)(\*?) \(ACL rule/s;
 
+/** The commands that change data. */
+const CHANGES = new Set(['EAPPEND', 'EERASE', 'EGROUP', 'ERETAIN', 'ETRIM', 'XGROUP']);
+
 /** By command, the key permission that it needs, and the index of its stream among the words. */
 const STREAM_ACCESS = {
     EAPPEND: ['%W~', 1],
@@ -56,6 +59,14 @@ export function isPrefixDenial(problem) {
  */
 export function explainUnreadable(user, prefix) {
     return denial(user, [`%R~${patternOf(prefix)}*`]);
+}
+
+/**
+ * @param {Problem} problem
+ * @returns {boolean} true if the same request may succeed later
+ */
+export function isTemporary({code}) {
+    return [undefined, 'TRYAGAIN', 'CLUSTERDOWN'].includes(code);
 }
 
 /**
@@ -143,6 +154,7 @@ function sentenceOf(problem) {
             // Any other rejection of a login names its own remedy.
             return detail.startsWith('invalid username-password pair') ? 'Wrong user name or password, or the user is disabled.' : message;
         default:
-            return message;
+            // Only a request that was sent has words, and only a reply has a code.
+            return problem.code === undefined && CHANGES.has(problem.words?.[0]) ? `${message} The command may have been applied.` : message;
     }
 }

@@ -191,9 +191,11 @@ export class EventList {
 
     #applyDeletions() {
         if (this.history) {
+            const before = [...this.#new, ...this.history.events];
             this.#new = this.#deletions.apply(this.#new);
             this.history.events = this.#deletions.apply(this.history.events);
-            this.#tell({isChanged: true});
+            const after = [...this.#new, ...this.history.events];
+            this.#tell({isChanged: before.some((event, index) => event !== after[index])});
         }
     }
 

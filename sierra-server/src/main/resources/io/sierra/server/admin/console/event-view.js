@@ -7,6 +7,7 @@ import {element, failure} from './dom.js';
 import {EraseButton} from './erase-button.js';
 import {eventById, isErased, pageOf, titleOf, transactionOf} from './events.js';
 import {GapNotice} from './gap-notice.js';
+import {ifReadable} from './permissions.js';
 import {address, changed} from './place.js';
 import {failureNotices} from './set-aside.js';
 import {counted, isRecent, time} from './text.js';
@@ -179,7 +180,7 @@ export class EventView {
 
     #transaction(event, {events: together, mayHaveMore}) {
         return element('details', {class: 'part', open: true},
-            element('summary', {}, `Transaction of ${mayHaveMore ? 'at least ' : ''}${counted(together.length, 'event')}`),
+            element('summary', {}, `Transaction of ${mayHaveMore ? 'at least ' : ''}${counted(together.length, 'event')}${ifReadable(this.#session)}`),
             element('ol', {class: 'transaction'}, together.map((one) => element('li', {},
                 element('a', {href: placeOfEvent(one), 'aria-current': one.event_id === event.event_id ? 'true' : null},
                     element('bdi', {}, one.stream_id), ' · ', element('bdi', {}, titleOf(one)))))));

@@ -5,6 +5,7 @@ import {EventList} from './event-list.js';
 import {placeOfEvent} from './event-view.js';
 import {isErased, titleOf} from './events.js';
 import {GapNotice} from './gap-notice.js';
+import {ifReadable} from './permissions.js';
 import {changed, slip} from './place.js';
 import {named} from './question.js';
 import {isListed, SystemStreamsToggle} from './system-streams.js';
@@ -141,7 +142,7 @@ export class EventsView {
         this.#pause.hidden = !events.isFollowing;
         this.#search.hidden = events.hasFailed || !isSearching(events);
         setText(this.#search, events.isStopped ? 'Continue search' : 'Stop');
-        setText(this.#said, statusOf(events));
+        setText(this.#said, statusOf(events, this.#session));
     }
 
     /** Everything since the first time that is asked for, and what comes, as any client can have it. */
@@ -171,7 +172,7 @@ function isSearching({history, isReading, isStopped}) {
     return (isReading || isStopped) && history.hasMore;
 }
 
-function statusOf(events) {
+function statusOf(events, session) {
     const {history, length} = events;
     if (events.hasFailed) {
         return '';
@@ -183,7 +184,7 @@ function statusOf(events) {
         const reached = history.reached === null ? '' : `, reached ${time(history.reached)}`;
         return `${counted(length, 'event')} found, ${count(history.read)} scanned${reached}${events.isReading ? ' …' : ''}`;
     }
-    return [length === 0 ? 'No events yet' : counted(length, 'event'), ...history.hasMore ? ['scroll for more'] : [],
+    return [length === 0 ? `No events yet${ifReadable(session)}` : counted(length, 'event'), ...history.hasMore ? ['scroll for more'] : [],
         ...events.isTruncated ? ['older events are no longer listed'] : [], freshnessOf(events)].join(', ');
 }
 

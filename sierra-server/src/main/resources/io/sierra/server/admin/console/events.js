@@ -54,10 +54,11 @@ function timeArgument(millis) {
  * @param filter between which times, both included; which names, all if there are none; with which
  *     text; and how much of long payloads and metadata, if not all
  */
-async function scan(session, command, newestFirst, {since = null, until = null, names = [], find = null, preview = null} = {}) {
+async function scan(session, command, newestFirst, {since = null, until = null, names = [], streamPrefix = null, find = null, preview = null} = {}) {
     const page = await session.call(...command, ...newestFirst ? ['REV'] : [],
         ...since === null ? [] : ['FROMTIME', timeArgument(since)], ...until === null ? [] : ['TOTIME', timeArgument(until + 1)],
         ...names.length > 0 ? ['NAMES', names.length, ...names] : [],
+        ...streamPrefix ? ['STREAMPREFIX', streamPrefix] : [],
         ...find ? ['CONTAINS', find] : [],
         ...preview === null ? [] : ['PREVIEW', preview]);
     const events = page.events.map(eventOf);
@@ -92,14 +93,15 @@ export function partitionPageOf(session, partition, {newestFirst = false, from =
  * Those of the events in which the server's CONTAINS finds a text; subscriptions have no such filter.
  *
  * @param events in the order of their partitions
+ * @param scope the text, and the names and prefix that the events have, so that the server skips the events between them
  */
-export async function withText(session, events, find) {
+export async function withText(session, events, {find, names, prefix}) {
     const found = new Set();
     await Promise.all([...Map.groupBy(events, (event) => event.partition_id)].map(async ([partition, part]) => {
         let from = part[0].partition_sequence;
         while (from !== null) {
             const page = await scan(session, ['EPSCAN', partition, from, part.at(-1).partition_sequence, 'COUNT', 1000],
-                false, {find, preview: 0});
+                false, {find, names, streamPrefix: prefix, preview: 0});
             page.events.forEach((event) => found.add(positionOf(event)));
             from = page.next;
         }

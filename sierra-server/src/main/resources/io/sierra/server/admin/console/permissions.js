@@ -34,3 +34,8 @@ export function denialOf(session, command) {
     }
     return answers.get(command);
 }
+
+/** Qualifies a statement about all streams or events, because replies omit what a user may not read. */
+export function ifReadable(session) {
+    return session.user === null ? '' : ' that you can read';
+}

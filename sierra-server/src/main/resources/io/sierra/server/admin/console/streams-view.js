@@ -6,6 +6,7 @@ import {calmly, choice, element, failure, field} from './dom.js';
 import {explain} from './errors.js';
 import {EventView, placeOfEvent, UUID} from './event-view.js';
 import {eventById} from './events.js';
+import {ifReadable} from './permissions.js';
 import {address, changed, slip} from './place.js';
 import {Repetition} from './repetition.js';
 import {SystemStreamsToggle} from './system-streams.js';
@@ -253,15 +254,16 @@ export class StreamsView {
     #status() {
         const {hasMore, read} = this.#catalogue;
         const length = this.#streams.length;
+        const readable = ifReadable(this.#session);
         const find = (this.#place.options.get('prefix') ?? '').trim();
         if (length === 0 && hasMore) {
             return `Searching … ${counted(read, 'stream')} scanned`;
         }
         if (length === 0 && find) {
-            return `No stream ID contains this text${UUID.test(find) ? ', and no event has this ID' : ''}.`;
+            return `No stream ID${readable} contains this text${UUID.test(find) ? `, and no event${readable} has this ID` : ''}.`;
         }
         if (length === 0) {
-            return ['There are no streams yet. Append an event to create one: ', element('code', {}, 'EAPPEND user-1 Registered')];
+            return [`There are no streams yet${readable}. Append an event to create one: `, element('code', {}, 'EAPPEND user-1 Registered')];
         }
         if (hasMore && this.#order.value) {
             return `Only the first ${count(MOST_SORTED)} streams by name are sorted. Narrow the search to find others.`;

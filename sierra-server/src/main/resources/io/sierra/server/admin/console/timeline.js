@@ -226,7 +226,7 @@ export class Timeline {
                 this.#list.reveal(this.#events.findIndex((event) => this.#isCurrent(event)));
             }
             this.#said.textContent = this.#found();
-            if (this.#events.length === 0 && !this.#place.options.has('key')) {
+            if (this.#newest === -1 && !this.#place.options.has('key')) {
                 await this.#findKey(mine);
             }
         }
@@ -234,7 +234,11 @@ export class Timeline {
 
     /** An address without a key means the stream of the default one; where there is none, the first of that name. */
     async #findKey(mine) {
-        const page = await this.#session.call('ESTREAMS', 'PREFIX', this.#place.item, 'COUNT', 1).catch(() => null);
+        const page = await this.#session.call('ESTREAMS', 'PREFIX', this.#place.item, 'COUNT', 1).catch((problem) => {
+            if (mine === this.#run) {
+                this.#said.append(` It may exist with another partition key, but that check failed. ${explain(problem)}`);
+            }
+        });
         const [stream] = page?.streams ?? [];
         if (mine === this.#run && stream && text(stream.stream_id) === this.#place.item) {
             slip(changed(this.#place, {key: text(stream.partition_key)}));

@@ -1,5 +1,5 @@
 import {announce, choice, element, field} from './dom.js';
-import {explain} from './errors.js';
+import {explain, isTemporary} from './errors.js';
 import {Question, nameInput, named} from './question.js';
 import {counted} from './text.js';
 
@@ -28,7 +28,7 @@ export class TrimButton {
         this.#target = target;
         this.element.hidden = true;
         // Nothing is before version 0: the answer tells only whether the user may.
-        const may = target !== null && await this.#call('ETRIM', target, 'BEFORE', 0).then(() => true, () => false);
+        const may = target !== null && await this.#call('ETRIM', target, 'BEFORE', 0).then(() => true, isTemporary);
         if (target === this.#target) {
             this.element.hidden = !may;
         }

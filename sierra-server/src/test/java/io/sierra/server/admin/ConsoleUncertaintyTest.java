@@ -1,0 +1,81 @@
+package io.sierra.server.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the console states as a fact only what it can know. */
+@SystemTest
+final class ConsoleUncertaintyTest extends ConsoleBrowserFixture {
+
+    @Test
+    void streamOnANodeThatReportsNoChanges_isMarkedUntilItDoes() throws IOException {
+        run("EAPPEND", "order-1", "Placed", "secret");
+        open("streams/order-1");
+        browser.await("main", "secret");
+
+        browser.evaluate(
+                """
+                import('/console/subscription.js').then(({Subscription}) => {
+                    window.isSilent = true;
+                    Object.defineProperty(Subscription.prototype, 'isSilent', {get: () => window.isSilent});
+                })
+                """);
+
+        browser.await("main", "erased or deleted after");
+        browser.evaluate("window.isSilent = false");
+        browser.await("main:not(:has(.gap:not([hidden])))", "secret");
+    }
+
+    @Test
+    void emptyList_speaksOnlyOfWhatTheUserCanRead() throws IOException {
+        run("EAPPEND", "cart-1", "Opened");
+        run("ACL", "SETUSER", "ann", "on", ">secret", "~order-*", "+@read", "+@connection");
+        run("ACL", "SETUSER", "default", "resetpass", ">admin");
+        open("streams");
+        browser.await(".login", "Log in");
+        browser.type("input[name=user]", "ann");
+        browser.type("input[name=password]", "secret");
+
+        browser.click(".login button");
+
+        browser.await(".streams .said", "There are no streams yet that you can read");
+        browser.click("a[href='#/events']");
+        browser.await(".events .said", "No events yet that you can read");
+    }
+
+    @Test
+    void streamWhoseKeyCannotBeLookedUp_isNotCalledEmpty() throws IOException {
+        run("EAPPEND", "keyed", "Placed", "PARTITION_KEY", "0b1e4c52-9d0a-4f6e-8a53-2c1f0e9b7d41");
+        run("ACL", "SETUSER", "default", "-estreams");
+
+        open("streams/keyed");
+
+        browser.await("main", "It may exist with another partition key");
+    }
+
+    @Test
+    void unansweredChange_mayHaveBeenApplied() {
+        open("streams");
+
+        String messages =
+                browser.evaluate(
+                        """
+                        (async () => {
+                            const {Connection} = await import('/console/connection.js');
+                            const {explain} = await import('/console/errors.js');
+                            const connection = await Connection.open(null);
+                            const replies = [connection.call('ETRIM', 's', 'ALL'), connection.call('ESVER', 's')];
+                            connection.close();
+                            return (await Promise.all(replies.map(reply => reply.catch(explain)))).join('|');
+                        })()
+                        """);
+
+        assertThat(messages)
+                .isEqualTo(
+                        "The server is not reachable. The command may have been applied.|The server"
+                                + " is not reachable.");
+    }
+}
