@@ -69,14 +69,15 @@ final class ConsoleFailuresTest {
                 assertThat(browser.textOf(NODES + " tr:last-child")).contains("down", "unknown");
                 browser.await(PARTITIONS, "1 replica unavailable");
                 assertThat(browser.textOf(PARTITIONS)).doesNotContain("node 2", "ok");
-                assertThat(browser.textOf(".notes")).doesNotContain("cut off");
+                assertThat(browser.textOf(".notes")).doesNotContain("partitioned");
                 browser.open(pageOf(admin) + "#/health");
                 browser.await(".coverage", "The pending deletions of");
                 browser.await("[aria-label='Pending deletions']", "Unknown for node");
 
                 cluster.stop(1);
 
-                browser.await(".notes li", "This node is cut off: it reaches only 1 of 3 nodes");
+                browser.await(
+                        ".notes li", "This node is partitioned: it reaches only 1 of 3 nodes");
                 browser.await(".notes", "8 partitions without a quorum.");
                 browser.await(".notes", "Node 1 is unreachable.");
                 assertThat(browser.textOf(".tiles")).contains("may be outdated");

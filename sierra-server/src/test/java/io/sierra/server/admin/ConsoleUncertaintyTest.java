@@ -57,6 +57,25 @@ final class ConsoleUncertaintyTest extends ConsoleBrowserFixture {
     }
 
     @Test
+    void groupsThatThePermissionsHide_areNotReportedAsAbsent() throws IOException {
+        run("ACL", "SETUSER", "default", "resetkeys", "~[^$]*");
+
+        open("health");
+
+        browser.await(".coverage", "any streams that you may not read");
+    }
+
+    @Test
+    void groupThatIsFarBehind_isAProblem() throws IOException {
+        run("EFEED", "GROUP", "billing", "w", "COUNT", "1");
+        server.append(/* events= */ 12_000, /* streams= */ 10);
+
+        open("health");
+
+        browser.await(".notes", "The group is 12,000 events behind");
+    }
+
+    @Test
     void unansweredChange_mayHaveBeenApplied() {
         open("streams");
 

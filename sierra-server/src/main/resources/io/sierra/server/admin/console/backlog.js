@@ -53,6 +53,16 @@ export async function listStreamGroups(connection, coverage, parkedIds) {
 }
 
 /**
+ * @param {Map<string, string> | null} fields of INFO, with the section `persistence`
+ * @param {Coverage} coverage
+ */
+export function noteOfflineGroups(fields, coverage) {
+    if (Number(fields?.get('partitions_failed')) > 0) {
+        coverage.omissions.push('Groups that are stored in an offline partition may be missing.');
+    }
+}
+
+/**
  * @param {{next_attempt?: number}} failed a failed event of ESUBS
  * @returns {boolean}
  */
@@ -89,7 +99,8 @@ export function describeBacklog(group) {
         : (lag > 0 || !holdsEvents(group)) && `${counted(lag, 'event')} behind`;
     return [
         lag === null ? 'lag unknown' : behind,
-        parked?.events > 0 && `${parked.isExact ? '' : 'at least '}${counted(parked.events, 'event')} waiting in parked streams`,
+        parked?.events > 0 && `${parked.isExact ? '' : 'at least '}${counted(parked.events, 'event')} waiting in parked streams`
+            + (group.filter.names.length > 0 ? ' (counted without the filter)' : ''),
         pending > 0 && `${counted(pending, 'entry', 'entries')} pending`,
     ].filter(Boolean).join(', ');
 }

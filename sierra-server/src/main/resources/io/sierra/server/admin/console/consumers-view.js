@@ -1,4 +1,4 @@
-import {backlogElement, describeBacklog, holdsEvents, listPartitionGroups} from './backlog.js';
+import {backlogElement, describeBacklog, holdsEvents, listPartitionGroups, noteOfflineGroups} from './backlog.js';
 import {Coverage, CoverageNotice} from './coverage.js';
 import {element, emptiness} from './dom.js';
 import {MIN_JUMP} from './events.js';
@@ -7,6 +7,7 @@ import {readInfo} from './info.js';
 import {address} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
+import {SideConnection} from './side-connection.js';
 import {Table} from './table.js';
 import {count, counted, duration} from './text.js';
 import {troublesOf} from './upkeep.js';
@@ -19,6 +20,7 @@ const OWN = 'console';
 export class ConsumersView {
     #session;
     #workers;
+    #slowRequests;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
     #notice = new CoverageNotice(() => this.#look());
@@ -30,6 +32,7 @@ export class ConsumersView {
 
     constructor(session) {
         this.#session = session;
+        this.#slowRequests = new SideConnection(session);
         this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
             element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said, this.#notice.element,
@@ -45,13 +48,14 @@ export class ConsumersView {
 
     close() {
         this.#repetition.stop();
+        this.#slowRequests.close();
     }
 
     async #look() {
         const [session, coverage, onChanged] = [this.#session, new Coverage(), () => this.#look()];
         const [fields, groups, subscriptions, clients, isCluster] = await Promise.all([
             coverage.attempt('server status', () => readInfo(session, 'persistence')),
-            coverage.attempt('EFEED and EPSUB groups', () => listPartitionGroups(session, coverage)).then((all) => all ?? []),
+            coverage.attempt('EFEED and EPSUB groups', () => listPartitionGroups(this.#slowRequests, coverage)).then((all) => all ?? []),
             coverage.attempt('subscriptions', () => session.call('ESUBS', 'POSITIONS', 3)),
             coverage.attempt('clients', () => session.call('CLIENT', 'LIST').then(clientsOf)),
             coverage.checkReadMode(session),
@@ -61,9 +65,7 @@ export class ConsumersView {
         this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
         this.#show(subscriptions?.filter((one) => text(one.name) !== OWN), clients?.filter((one) => one.name !== OWN), groups);
         const hasStreamGroups = await this.#workers.look(coverage, onChanged);
-        if (Number(fields?.get('partitions_failed')) > 0) {
-            coverage.omissions.push('Groups that are stored in an offline partition may be missing.');
-        }
+        noteOfflineGroups(fields, coverage);
         if (isCluster) {
             coverage.remarks.push('Clients and subscriptions are listed only for this node.');
         }

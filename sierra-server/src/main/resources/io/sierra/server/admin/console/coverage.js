@@ -1,11 +1,11 @@
 import {element, failure} from './dom.js';
-import {explain, explainUnreadable, isDenial} from './errors.js';
+import {explain, explainUnreadable, isDenial, isStreamDenial} from './errors.js';
 import {text} from './resp.js';
 
 /** @typedef {{call: (...words: unknown[]) => Promise<any>}} Caller */
 
-/** A stream id that no realistic key pattern matches, except `*`. */
-const PROBE_STREAM = '§';
+/** Stream ids that no realistic key pattern matches, except `*`. Groups are stored in system streams. */
+const PROBE_STREAMS = ['§', '$group-§'];
 
 /** What one refresh of a page could not find out. */
 export class Coverage {
@@ -55,11 +55,13 @@ export class Coverage {
      */
     async checkStreamAccess(connection, items) {
         // The server checks permissions first, so any other failure means that the stream is readable.
-        const problem = await connection.call('ESCAN', PROBE_STREAM, '-', '+', 'COUNT', 1).then(() => null, (error) => error);
-        if (!problem || !isDenial(problem)) {
+        const errors = await Promise.all(PROBE_STREAMS.map((stream) =>
+            connection.call('ESCAN', stream, '-', '+', 'COUNT', 1).then(() => null, (error) => error)));
+        const problem = errors.find((error) => error && isDenial(error));
+        if (!problem) {
             return true;
         }
-        const remedy = problem.message.includes('access a key') ? explainUnreadable(problem.user, '') : explain(problem);
+        const remedy = isStreamDenial(problem) ? explainUnreadable(problem.user, '') : explain(problem);
         this.omissions.push(`This page omits the ${items} of any streams that you may not read. ${remedy}`);
         return false;
     }

@@ -53,9 +53,8 @@ export class DeadlinesView {
 
     /** @param storeTotal the number of all pending deadlines, if it is known and all of them are listed */
     async #total(prefix, storeTotal) {
-        const {pending, hasMore} = await summarizeDeadlines(this.#session, prefix);
-        return hasMore && storeTotal > pending ? counted(storeTotal, 'pending deadline')
-            : `${hasMore ? 'More than ' : ''}${counted(pending, 'pending deadline')}`;
+        const {pending, hasMore} = storeTotal === null ? await summarizeDeadlines(this.#session, prefix) : {pending: storeTotal};
+        return `${hasMore ? 'More than ' : ''}${counted(pending, 'pending deadline')}`;
     }
 
     async #load() {

@@ -70,6 +70,14 @@ export function isTemporary({code}) {
 }
 
 /**
+ * @param {Problem} problem
+ * @returns {boolean} true if the user lacks the permission for a stream, not for the command
+ */
+export function isStreamDenial(problem) {
+    return DENIED_STREAM.test(problem.message);
+}
+
+/**
  * Like Promise.all, but fails with all errors, so that one message can name every missing permission.
  *
  * @param {Promise<unknown>[]} requests

@@ -133,7 +133,7 @@ export class HealthView {
         const isCluster = await coverage.checkReadMode(connection);
         const deadlines = isCluster && await coverage.attempt('deadlines of other nodes', () => summarizeDeadlines(connection, ''));
         if (deadlines?.hasMore) {
-            coverage.omissions.push(`Of the deadlines that other nodes fire, only those among the first ${count(deadlines.pending)} were checked.`);
+            coverage.remarks.push(`Of the deadlines that other nodes fire, only those among the first ${count(deadlines.pending)} were checked.`);
         }
         this.#overdueMillis = deadlines ? serverNow() - deadlines.earliest : 0;
         await this.#look(); // so that the verdict includes the deadlines

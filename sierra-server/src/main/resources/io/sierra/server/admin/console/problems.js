@@ -9,6 +9,7 @@ import {OLD_BACKUP_MILLIS, backupsByKind, isErasureStuck, troublesOf} from './up
 // The limits are those of the alerts in deploy/prometheus.
 const MIN_FREE_SHARE = 0.1;
 const OVERDUE_MILLIS = 60_000;
+const MAX_REPLICATION_LAG = 10_000;
 const IDLE_POLLER_MILLIS = 60_000;
 const BLOCKED_COPY_STATES = ['disk_full', 'cold_storage_failing', 'no_progress'];
 
@@ -31,7 +32,7 @@ export function serverProblems(fields) {
     const backupAge = serverNow() - 1000 * number('last_backup_time');
     return [
         ...inPart('nodes', isCutOff(fields)
-            && `This node is cut off: it reaches only ${count(nodes.filter(isUp).length)} of ${counted(number('cluster_size'), 'node')}, itself included. `
+            && `This node is partitioned: it reaches only ${count(nodes.filter(isUp).length)} of ${counted(number('cluster_size'), 'node')}, itself included. `
                 + 'The other nodes may still be running, so the figures on this page may be outdated.'),
         ...inPart('facts', number('sealed') > 0
             && 'The store is sealed and rejects appends, because a restored store has taken over its backup. Connect to the new store. '
@@ -64,6 +65,7 @@ export function serverProblems(fields) {
             number('scrub_findings') > 0 && quoted('scrub_last_finding', 'The scrub found corruption'),
             number('healing_problems') > 0 && `${counted(number('healing_problems'), 'corruption')} could not be healed.`,
             number('healed_segments') > 0 && `${counted(number('healed_segments'), 'corrupt segment')} healed. The disk may be failing.`,
+            number('index_merges_lag') > 0 && 'Index merges are falling behind, which slows appends and reads. The disk may be too slow or full.',
             quoted('index_last_error', 'Failed to write an index')),
         ...linked('#/deadlines', [number('restore_holds_deadlines') > 0
             && 'The deadlines from before the restore are held. Repeat the lost appends that cancel deadlines, and then run ERESTORE DEADLINES.']),
@@ -104,12 +106,13 @@ function isLow(freeBytes, sizeBytes) {
     return freeBytes < MIN_FREE_SHARE * sizeBytes;
 }
 
-function nodeSentences({id, state, usable_bytes: free, total_bytes: total}, fields) {
+function nodeSentences({id, state, lag, usable_bytes: free, total_bytes: total}, fields) {
     const refusal = fields.get(`cluster_refusal_${id}`);
     const aheadMillis = Number(fields.get(`cluster_wrong_clock_${id}`) ?? 0);
     return state !== 'up' ? [`Node ${id} is ${isCutOff(fields) ? 'unreachable' : 'down'}.`] : [
         refusal && `Node ${id} is incompatible with the other nodes: ${refusal}`,
         isLow(Number(free), Number(total)) && `Less than 10% of the disk of node ${id} is free.`,
+        Number(lag) > MAX_REPLICATION_LAG && `Node ${id} is ${counted(Number(lag), 'log entry', 'log entries')} behind.`,
         aheadMillis !== 0 && `The clock of node ${id} is ${seconds(Math.abs(aheadMillis))} ${aheadMillis > 0 ? 'ahead of' : 'behind'} the other nodes.`,
     ];
 }

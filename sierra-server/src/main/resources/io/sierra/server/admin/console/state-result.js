@@ -115,7 +115,7 @@ export class StateResult {
             run.isShown = true;
             this.#onRunning(false);
             this.#said.textContent = `${counted(run.length, 'event')} in ${seconds(Date.now() - run.began)}, as of ${time(run.began)}. `
-                + 'It may include some events that were appended during the run, and does not update live.';
+                + 'The result may include some events that were appended during the run, and does not update live.';
             this.#slider.max = String(run.length);
             this.#slider.value = String(run.length);
             this.#sliderField.hidden = run.length === 0;

@@ -20,6 +20,7 @@ const ORDERS = [['', 'by name'], ['size', 'most events first'], ['time', 'latest
 /** All streams, the one that was chosen as a timeline, and an event of it. */
 export class StreamsView {
     #session;
+    #pendingReads = 0;
     #place = null;
     #searched = null;
     #streams = [];
@@ -227,6 +228,7 @@ export class StreamsView {
         if (!catalogue?.hasMore || this.#order.value) {
             return;
         }
+        this.#pendingReads++;
         try {
             await catalogue.more();
         } catch (problem) {
@@ -234,6 +236,8 @@ export class StreamsView {
                 this.#said.replaceChildren(failure(problem, () => this.#more()));
             }
             return;
+        } finally {
+            this.#pendingReads--;
         }
         if (catalogue === this.#catalogue) {
             this.#list.show(catalogue.streams.length, {isChanged: false});
@@ -268,7 +272,7 @@ export class StreamsView {
         if (hasMore && this.#order.value) {
             return `Only the first ${count(MOST_SORTED)} streams by name are sorted. Narrow the search to find others.`;
         }
-        return counted(length, 'stream') + (hasMore ? find ? ', searching for more …' : ', scroll for more' : '');
+        return counted(length, 'stream') + (hasMore ? find && this.#pendingReads > 0 ? ', searching for more …' : ', scroll for more' : '');
     }
 
     #isCurrent({stream_id: id, partition_key: key}) {

@@ -1,5 +1,6 @@
 /** Numbers and times as people read them. */
 
+import {serverNow} from './server-clock.js';
 import {partsOf} from './zone.js';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
@@ -45,13 +46,13 @@ export function time(millis) {
 
 /** Whether it was within a day. */
 export function isRecent(millis) {
-    const age = Date.now() - Number(millis);
+    const age = serverNow() - Number(millis);
     return age >= 0 && age < 86_400_000;
 }
 
 /** How long ago that was, as "10 min ago"; the date if that tells more. */
 export function ago(millis) {
-    const age = (Date.now() - Number(millis)) / 1000;
+    const age = (serverNow() - Number(millis)) / 1000;
     return !isRecent(millis) ? time(millis).slice(0, 10) : age < 60 ? 'just now' : `${duration(age)} ago`;
 }
 

@@ -1,4 +1,4 @@
-import {describeBacklog, listPartitionGroups, listStreamGroups} from './backlog.js';
+import {describeBacklog, listPartitionGroups, listStreamGroups, noteOfflineGroups} from './backlog.js';
 import {Coverage} from './coverage.js';
 import {element} from './dom.js';
 import {explain, isDenial} from './errors.js';
@@ -15,6 +15,8 @@ import {SLOW_REFRESH_MILLIS} from './timeouts.js';
 export const OLD_BACKUP_MILLIS = 26 * 3_600_000;
 const LATE_RECOVERY_POINT_MILLIS = 300_000;
 const LATE_ERASURE_MILLIS = 3_600_000;
+const MAX_GROUP_LAG = 10_000;
+const MAX_LAG_PER_MEMBER = 1000;
 const RECENT_TIMEOUT_MILLIS = 3_600_000;
 
 const MOST_GROUPS = 8;
@@ -73,10 +75,14 @@ export class Upkeep {
         replies.eraseDelayMillis = fields ? Number(fields.get('erase_delay_ms')) : Infinity;
         const readsAllStreams = await coverage.checkStreamAccess(connection, 'event names, consumers and deadlines');
         await this.#groups.show(coverage, async () => {
+            const earlierOmissions = coverage.omissions.length;
             replies.groups = await listPartitionGroups(connection, coverage);
             replies.workers = await listStreamGroups(connection, coverage, 0);
+            noteOfflineGroups(fields, coverage);
             replies.subscriptions = this.#onReplies ? await connection.call('ESUBS', 'POSITIONS', 1) : [];
-            const lines = groupLines(replies.groups, replies.workers, !this.#onReplies);
+            // A caller that takes the replies also shows what they omit.
+            const omissions = this.#onReplies ? [] : coverage.omissions.slice(earlierOmissions);
+            const lines = [...groupLines(replies.groups, replies.workers, !this.#onReplies), ...omissions.map((sentence) => line(sentence, false))];
             if (!readsAllStreams) {
                 return [...lines, line('Only the groups that you may read are listed', false)];
             }
@@ -227,13 +233,14 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
-export function troublesOf({members, unreadable, last_timeout: timeout, parked_streams: parked, delayed_streams: delayed,
+export function troublesOf({members, lag, unreadable, last_timeout: timeout, parked_streams: parked, delayed_streams: delayed,
     retrying_streams: retrying, pauses = []}) {
     return [
         members.length === 0 && 'The group has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
         timeout && serverNow() - timeout.time < RECENT_TIMEOUT_MILLIS
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
+        lag > MAX_GROUP_LAG + MAX_LAG_PER_MEMBER * members.length && `The group is ${counted(lag, 'event')} behind.`,
         parked > 0 && `${counted(parked, 'stream')} parked.`,
         delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
         retrying > 0 && `${counted(retrying, 'stream')} waiting for redelivery.`,
