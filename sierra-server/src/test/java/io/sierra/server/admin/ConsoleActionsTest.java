@@ -2,60 +2,24 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.access.AccessControlOptions;
-import io.sierra.server.testing.HeadlessBrowser;
-import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests appends, consumer group actions and system streams in the console. */
 @SystemTest
-final class ConsoleActionsTest {
+final class ConsoleActionsTest extends ConsoleBrowserFixture {
     private static final String STREAM = "<i>客户";
     private static final String GROUP = "<b>größe";
     private static final String STREAM_GROUPS = "[aria-label='Consumer groups (XREADGROUP)']";
     private static final String PARTITION_GROUPS = "[aria-label='Consumer groups (EFEED, EPSUB)']";
 
-    private static HeadlessBrowser browser;
-
-    @TempDir Path directory;
-    private ConsoleServer server;
-    private RespClient client;
-
-    @BeforeAll
-    static void openBrowser() throws Exception {
-        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
-        browser = new HeadlessBrowser();
-        browser.look(1400, 900, /* isDark= */ false);
-    }
-
-    @AfterAll
-    static void closeBrowser() throws IOException {
-        if (browser != null) {
-            browser.close();
-        }
-    }
-
     @BeforeEach
-    void start() throws IOException {
-        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
-        client = server.client();
+    void createAGroup() throws IOException {
         client.callWithText("EAPPEND", STREAM, "First");
         client.callWithText("XGROUP", "CREATE", STREAM, GROUP, "$");
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        client.close();
-        server.close();
     }
 
     private static void confirmGroup() {

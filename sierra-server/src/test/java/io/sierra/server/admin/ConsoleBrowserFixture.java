@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class ConsoleBrowserFixture {
     static HeadlessBrowser browser;
 
+    @TempDir Path directory;
     ConsoleServer server;
     RespClient client;
 
@@ -34,7 +35,7 @@ abstract class ConsoleBrowserFixture {
     }
 
     @BeforeEach
-    void startServer(@TempDir Path directory) throws IOException {
+    void startServer() throws IOException {
         server = new ConsoleServer(directory, AccessControlOptions.OPEN);
         client = server.client();
     }

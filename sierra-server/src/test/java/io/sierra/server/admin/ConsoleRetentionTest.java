@@ -4,61 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.AccessControlOptions;
-import io.sierra.server.testing.HeadlessBrowser;
-import io.sierra.server.testing.ProgramAssumptions;
-import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests trimming and retention policies in the console. */
 @SystemTest
-final class ConsoleRetentionTest {
+final class ConsoleRetentionTest extends ConsoleBrowserFixture {
     private static final String STREAM = "<b>größe";
 
-    private static HeadlessBrowser browser;
-
-    @TempDir Path directory;
-    private ConsoleServer server;
-    private RespClient client;
-
-    @BeforeAll
-    static void openBrowser() throws Exception {
-        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
-        browser = new HeadlessBrowser();
-        browser.look(1400, 900, /* isDark= */ false);
-    }
-
-    @AfterAll
-    static void closeBrowser() throws IOException {
-        if (browser != null) {
-            browser.close();
-        }
-    }
-
     @BeforeEach
-    void start() throws IOException {
-        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
-        client = server.client();
+    void appendEvents() throws IOException {
         for (int i = 0; i < 5; i++) {
             client.callWithText("EAPPEND", STREAM, "Named", "number " + i);
         }
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        client.close();
-        server.close();
     }
 
     private static void choose(String selector, String value) {

@@ -5,74 +5,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.HeadlessBrowser;
-import io.sierra.server.testing.ProgramAssumptions;
-import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URLEncoder;
-import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the State view is exact, complete and current, or says how it is not. */
 @SystemTest
-final class ConsoleStateTest {
+final class ConsoleStateTest extends ConsoleBrowserFixture {
     private static final String SUM = "(sum = 0, event) => sum + event.payload.n";
     private static final String RUN = ".state button.main";
     private static final String SAVE = ".state .buttons + .buttons button";
     private static final String RESULT = ".state .result";
     private static final String CAVEATS = ".state .caveats";
 
-    private static HeadlessBrowser browser;
-
-    @TempDir Path directory;
-    private ConsoleServer server;
-    private RespClient client;
     private boolean isLoaded;
-
-    @BeforeAll
-    static void openBrowser() throws Exception {
-        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
-        browser = new HeadlessBrowser();
-        browser.look(1400, 900, /* isDark= */ false);
-    }
-
-    @AfterAll
-    static void closeBrowser() throws IOException {
-        if (browser != null) {
-            browser.close();
-        }
-    }
-
-    @BeforeEach
-    void start() throws IOException {
-        server = new ConsoleServer(directory, AccessControlOptions.OPEN);
-        client = server.client();
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        client.close();
-        server.close();
-    }
 
     @Test
     void values_areExactOrReportedAsInexact() throws IOException {
-        call("EAPPEND", "exact", "Set", "{\"a\":0.0004,\"b\":1.23456,\"c\":1e-30,\"d\":-0}");
+        run("EAPPEND", "exact", "Set", "{\"a\":0.0004,\"b\":1.23456,\"c\":1e-30,\"d\":-0}");
         openState("stream=exact&run=1");
         browser.await(RESULT, "1.23456");
         assertThat(browser.textOf(RESULT)).contains("a\t0.0004", "c\t1e-30", "d\t-0");
         assertThat(browser.textOf(CAVEATS)).isEmpty();
 
-        call("EAPPEND", "exact", "Set", "{\"e\":12345678901234567890,\"f\":0.1234567890123456789}");
-        call("EAPPEND", "exact", "Set", "{\"g\":1e999,\"h\":1.500000000000000000}");
-        call("EAPPEND", "exact", "Set", "plain text");
+        run("EAPPEND", "exact", "Set", "{\"e\":12345678901234567890,\"f\":0.1234567890123456789}");
+        run("EAPPEND", "exact", "Set", "{\"g\":1e999,\"h\":1.500000000000000000}");
+        run("EAPPEND", "exact", "Set", "plain text");
         browser.click(RUN);
         browser.await(RESULT, "e: 12345678901234567890");
         assertThat(browser.textOf(RESULT)).doesNotContain("\"p\"");
@@ -91,8 +51,8 @@ final class ConsoleStateTest {
         assertThat(sumOf("stream=cart-1")).isEqualTo("50");
         assertThat(browser.textOf(CAVEATS)).isEmpty();
 
-        call("EERASE", "cart-1", "3", "3");
-        call("ETRIM", "cart-1", "KEEP", "3");
+        run("EERASE", "cart-1", "3", "3");
+        run("ETRIM", "cart-1", "KEEP", "3");
 
         for (String scope : List.of("stream=cart-1", "prefix=cart-", "")) {
             assertThat(sumOf(scope)).isEqualTo("20");
@@ -110,7 +70,7 @@ final class ConsoleStateTest {
         appendTens("cart-1", 1);
         appendTens("cart-2", 3);
         appendTens("order-1", 1);
-        call("ETRIM", "cart-2", "ALL");
+        run("ETRIM", "cart-2", "ALL");
 
         assertThat(sumOf("stream=cart-2")).startsWith("No events");
         assertThat(browser.textOf(CAVEATS)).contains("3 events are missing");
@@ -126,11 +86,11 @@ final class ConsoleStateTest {
     void snapshotsAndSystemStreams_areFoldedOnlyIfNamed() throws IOException {
         appendTens("cart-1", 2);
         for (int i = 0; i < 3; i++) {
-            call("EAPPEND", "cart-1~", "Snapshot", "{\"n\":10}");
+            run("EAPPEND", "cart-1~", "Snapshot", "{\"n\":10}");
         }
         appendTens("$console", 1);
         appendTens("$processor-totals-1", 1);
-        call("ETRIM", "cart-1~", "KEEP", "1");
+        run("ETRIM", "cart-1~", "KEEP", "1");
 
         assertThat(sumOf("prefix=cart-")).isEqualTo("20");
         assertThat(browser.textOf(CAVEATS)).isEmpty();
@@ -175,7 +135,7 @@ final class ConsoleStateTest {
     void restrictedUser_learnsWhatIsMissingAndHowToGrantIt() throws IOException {
         appendTens("order-1", 1);
         appendTens("cart-1", 1);
-        call("ACL", "SETUSER", "default", "resetkeys", "~order-*");
+        run("ACL", "SETUSER", "default", "resetkeys", "~order-*");
 
         assertThat(sumOf("")).isEqualTo("10");
         assertThat(browser.textOf(CAVEATS))
@@ -190,7 +150,7 @@ final class ConsoleStateTest {
         browser.await(RESULT, "ACL SETUSER default %R~cart-1");
         assertThat(browser.textOf(".state .said")).contains("no result");
 
-        call("ACL", "SETUSER", "default", "-efeed");
+        run("ACL", "SETUSER", "default", "-efeed");
         assertThat(sumOf("prefix=order-")).isEqualTo("10");
         assertThat(browser.textOf(CAVEATS)).contains("Events may be missing", "+efeed");
     }
@@ -247,11 +207,11 @@ final class ConsoleStateTest {
     void erasureOrDeletion_removesTheResult() throws IOException {
         appendTens("cart-1", 2);
         assertThat(sumOf("stream=cart-1")).isEqualTo("20");
-        call("EERASE", "cart-1", "0", "0");
+        run("EERASE", "cart-1", "0", "0");
         browser.await(RESULT, "Result removed");
 
         assertThat(sumOf("")).isEqualTo("10");
-        call("ETRIM", "cart-1", "ALL");
+        run("ETRIM", "cart-1", "ALL");
         browser.await(RESULT, "Result removed");
     }
 
@@ -281,7 +241,7 @@ final class ConsoleStateTest {
     @Test
     void comparison_namesAnErasedVersionAndRequestsAMissingOne() throws IOException {
         appendTens("cart-1", 3);
-        call("EERASE", "cart-1", "0", "0");
+        run("EERASE", "cart-1", "0", "0");
         browser.open(server.page() + "#/streams/cart-1?event=2");
         browser.await(".event details.part > summary", "Same payload as version 1");
 
@@ -291,18 +251,14 @@ final class ConsoleStateTest {
         browser.await(".event details.part > summary", "Enter a version");
     }
 
-    private void call(String... words) throws IOException {
-        assertThat(client.callWithText(words)).doesNotStartWith("-");
-    }
-
     private void appendTens(String stream, int events) throws IOException {
         for (int i = 0; i < events; i++) {
-            call("EAPPEND", stream, "Added", "{\"n\":10}");
+            run("EAPPEND", stream, "Added", "{\"n\":10}");
         }
     }
 
     private void saveAsTotalElsewhere(String code) throws IOException {
-        call("EAPPEND", "$console", "FoldSaved", "{\"name\":\"total\",\"code\":\"" + code + "\"}");
+        run("EAPPEND", "$console", "FoldSaved", "{\"name\":\"total\",\"code\":\"" + code + "\"}");
     }
 
     /** Loads the console only once per test, because a load is slow. */
