@@ -33,6 +33,9 @@ final class StreamCountCache {
     @Published private volatile long restUntilNanos = System.nanoTime();
     private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
 
+    /** True if {@link #counting} has not begun yet. */
+    private boolean isQueued;
+
     StreamCountCache(Partitioning partitioning, EventReader reader) {
         this.partitioning = partitioning;
         this.reader = reader;
@@ -56,12 +59,24 @@ final class StreamCountCache {
                         .whenComplete((_, _) -> callback.run());
     }
 
-    /** Returns the count that is in progress, or starts a new count. */
+    /** Returns the next count, because the one in progress may miss the caller's last append. */
     private synchronized CompletableFuture<Void> count() {
-        if (counting.isDone() && System.nanoTime() - restUntilNanos >= 0) {
-            counting = CompletableFuture.runAsync(this::countNow, Thread::startVirtualThread);
+        if (!isQueued) {
+            isQueued = true;
+            counting =
+                    counting.exceptionally(_ -> null)
+                            .thenRunAsync(this::countUnlessResting, Thread::startVirtualThread);
         }
         return counting;
+    }
+
+    private void countUnlessResting() {
+        synchronized (this) {
+            isQueued = false;
+        }
+        if (System.nanoTime() - restUntilNanos >= 0) {
+            countNow();
+        }
     }
 
     private void countNow() {
