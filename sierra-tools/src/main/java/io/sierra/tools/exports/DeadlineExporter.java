@@ -236,7 +236,7 @@ final class DeadlineExporter {
                 deadlines.add(listed(entry));
             }
             write(deadlines, writer);
-            hasMore = reply.asDictionary().get("has_more").equals(new RespValue.Bool(true));
+            hasMore = StreamRef.hasMore(reply);
         }
     }
 

@@ -63,14 +63,23 @@ public final class ErasureLineWriter {
         if (isComplete || version < range.firstVersion()) {
             return;
         }
-        isComplete = version > range.lastVersion();
-        isReused |= !isComplete && !isErased;
-        if (isComplete ? !isReused : isErased) {
-            if (ids.size() == IDS_PER_LINE) {
-                writeLine();
+        if (version > range.lastVersion()) {
+            isComplete = true;
+            if (!isReused) {
+                addId(version, id);
             }
-            ids.put(version, id);
+        } else if (isErased) {
+            addId(version, id);
+        } else {
+            isReused = true;
         }
+    }
+
+    private void addId(long version, UUID id) throws IOException {
+        if (ids.size() == IDS_PER_LINE) {
+            writeLine();
+        }
+        ids.put(version, id);
     }
 
     /** Reads the events from a server, and writes the lines. */
@@ -90,7 +99,7 @@ public final class ErasureLineWriter {
                 add(version, UUID.fromString(event.text("event_id")), isErased);
                 next = version + 1;
             }
-            isComplete |= !page.get("has_more").equals(new RespValue.Bool(true));
+            isComplete |= !StreamRef.hasMore(page);
         }
         writeLine();
     }

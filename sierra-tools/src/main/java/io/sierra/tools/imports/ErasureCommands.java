@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Turns the erasure plans of an import into {@code EERASE} commands: those that the import runs,
@@ -140,11 +139,11 @@ final class ErasureCommands {
                 lines.addAll(found);
             }
         });
-        return lines.stream().map("%n  %s"::formatted).collect(Collectors.joining());
+        return RedisCliCommand.list(lines);
     }
 
-    /** The command to erase has no versions, so that nobody runs it for unchecked events. */
     private List<String> describe(StreamRef stream, List<Suspects> found) {
+        // The placeholders make the user choose the versions after reading the events.
         List<Object> template = withKey(stream).command("EERASE", "VERSION", "VERSION");
         List<String> lines = new ArrayList<>();
         for (Suspects next : found) {

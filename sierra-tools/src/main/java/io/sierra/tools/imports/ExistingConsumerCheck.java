@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Finds the consumers of the target store that an import cannot make equal to those of the source,
@@ -52,7 +51,7 @@ final class ExistingConsumerCheck {
                     "the source has deleted consumer groups that an earlier import created in this"
                         + " store. To keep them, add --keep-deleted. Otherwise run these commands,"
                         + " and repeat the import:"
-                            + listed(deletions));
+                            + RedisCliCommand.list(deletions));
         }
         // --ignore-versions recovers lost events, which consumers must be able to receive again.
         if (!running.isEmpty()
@@ -65,7 +64,7 @@ final class ExistingConsumerCheck {
         if (!redelivering.isEmpty()) {
             refusals.add(
                     "these consumers have run in this store and keep their checkpoints, so they would receive new events of the file that they have already processed in the source:%s%nImport into a store in which they have not run, or add --unfinished=START to let them process these events again"
-                            .formatted(listed(List.copyOf(redelivering))));
+                            .formatted(RedisCliCommand.list(redelivering)));
         }
         return refusals;
     }
@@ -96,9 +95,5 @@ final class ExistingConsumerCheck {
                                 && consumer.getValue().selects(line.name(), line.stream()))
                 .map(consumer -> ControlCharacters.escape(consumer.getKey()))
                 .toList();
-    }
-
-    private static String listed(List<String> lines) {
-        return lines.stream().map("%n  %s"::formatted).collect(Collectors.joining());
     }
 }

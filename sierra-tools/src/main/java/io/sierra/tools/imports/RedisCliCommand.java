@@ -1,6 +1,7 @@
 package io.sierra.tools.imports;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -13,7 +14,7 @@ final class RedisCliCommand {
     }
 
     /** Formats commands for a message, one per line. */
-    static String list(List<String> commands) {
+    static String list(Collection<String> commands) {
         return commands.stream().map("%n  %s"::formatted).collect(Collectors.joining());
     }
 

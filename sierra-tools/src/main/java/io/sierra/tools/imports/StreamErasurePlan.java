@@ -253,7 +253,7 @@ final class StreamErasurePlan {
                 next = event.version() + 1;
                 action.accept(event);
             }
-            hasMore = page.asDictionary().get("has_more").equals(new RespValue.Bool(true));
+            hasMore = StreamRef.hasMore(page);
         }
     }
 

@@ -125,7 +125,7 @@ public final class ScanCursor {
     private List<RespValue.Dictionary> advance() throws IOException {
         RespValue.Dictionary reply = link.call(pageCommand()).asDictionary();
         List<RespValue.Dictionary> page = StreamRef.eventsOf(reply);
-        hasMore = reply.get("has_more").equals(new RespValue.Bool(true));
+        hasMore = StreamRef.hasMore(reply);
         if (reply.entries().get("next") instanceof RespValue.Int(long resumed)) {
             next = resumed;
         } else if (!page.isEmpty()) {

@@ -41,7 +41,7 @@ public final class StreamListing {
                         List.of(command, "PREFIX", prefix, "AFTER", after, "COUNT", PAGE_ENTRIES));
         List<RespValue.Dictionary> page = StreamRef.entriesOf(reply, field);
         after = page.isEmpty() ? after : page.getLast().text("stream_id");
-        hasMore = reply.asDictionary().get("has_more").equals(new RespValue.Bool(true));
+        hasMore = StreamRef.hasMore(reply);
         return page;
     }
 }

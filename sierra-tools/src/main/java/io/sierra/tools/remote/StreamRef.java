@@ -82,6 +82,11 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
         return eventsOf(link.call(command("ESCAN", first, last)));
     }
 
+    /** Returns true if another page follows this page of a scan or listing. */
+    public static boolean hasMore(RespValue page) throws IOException {
+        return page.asDictionary().get("has_more").equals(new RespValue.Bool(true));
+    }
+
     public static List<RespValue.Dictionary> eventsOf(RespValue page) throws IOException {
         return entriesOf(page, "events");
     }

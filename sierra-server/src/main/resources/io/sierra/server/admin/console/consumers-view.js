@@ -1,6 +1,6 @@
 import {backlogElement, describeBacklog, holdsEvents, listPartitionGroups, noteOfflineGroups} from './backlog.js';
 import {Coverage, CoverageNotice} from './coverage.js';
-import {element, emptiness} from './dom.js';
+import {element, emptiness, setText} from './dom.js';
 import {MIN_JUMP} from './events.js';
 import {hiddenActions, partitionGroupActions} from './group-actions.js';
 import {readInfo} from './info.js';
@@ -76,7 +76,7 @@ export class ConsumersView {
     /** Either list is undefined if it is unavailable. */
     #show(subscriptions, clients, groups) {
         const most = Math.max(0, ...(subscriptions ?? []).map((one) => one.lag ?? 0));
-        say(this.#said, [
+        setText(this.#said, [
             clients?.length > 0 && `${counted(clients.length, 'client')} besides the console`,
             subscriptions?.length > 0 && counted(subscriptions.length, 'subscription') + (most > 0 ? ` with a lag of up to ${counted(most, 'event')}` : ''),
         ].filter(Boolean).join(', '));
@@ -85,13 +85,6 @@ export class ConsumersView {
         this.#subscriptions.show((subscriptions ?? []).toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0))
             .map((one) => subscriptionRow(one, one.group === undefined ? undefined : holding.get(text(one.group)))));
         this.#clients.show((clients ?? []).map(clientRow));
-    }
-}
-
-/** What is said again is not read out again. */
-function say(place, words) {
-    if (place.textContent !== words) {
-        place.textContent = words;
     }
 }
 

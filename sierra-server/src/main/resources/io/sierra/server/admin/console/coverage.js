@@ -1,4 +1,4 @@
-import {element, failure} from './dom.js';
+import {element, failure, setChildren} from './dom.js';
 import {explain, explainUnreadable, isDenial, isStreamDenial} from './errors.js';
 import {text} from './resp.js';
 
@@ -100,12 +100,9 @@ export class CoverageNotice {
     show(...coverages) {
         const byCause = Map.groupBy(coverages.flatMap(({failures}) => failures), ({problem}) => isDenial(problem) || explain(problem));
         const sentences = new Set(coverages.flatMap(({omissions, remarks}) => [...omissions, ...remarks]));
-        const fresh = this.element.cloneNode();
-        fresh.append(...[...byCause.values()].map((failures) => this.#message(failures)),
-            ...[...sentences].map((sentence) => element('p', {class: 'limitation'}, sentence)));
-        if (!fresh.isEqualNode(this.element)) {
-            this.element.replaceChildren(...fresh.children);
-        }
+        const messages = [...byCause.values()].map((failures) => this.#message(failures));
+        const limitations = [...sentences].map((sentence) => element('p', {class: 'limitation'}, sentence));
+        setChildren(this.element, [...messages, ...limitations]);
     }
 
     /** @type {(failures: Coverage['failures']) => HTMLElement} */

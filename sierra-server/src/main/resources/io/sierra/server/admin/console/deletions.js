@@ -5,9 +5,7 @@ import {text} from './resp.js';
 import {Subscription} from './subscription.js';
 import {clock} from './text.js';
 import {DRAW_MILLIS, HEARTBEAT_MILLIS} from './timeouts.js';
-import {concerns, Tombstones} from './tombstones.js';
-
-const TOMBSTONE_STREAM = '$erased';
+import {concerns, TOMBSTONE_STREAM, Tombstones} from './tombstones.js';
 
 /** Bounds the memory of a page that stays open. */
 const MAX_TOMBSTONES = 200_000;
@@ -91,7 +89,7 @@ export class Deletions extends EventTarget {
     #checkSilence(session) {
         const isSilent = this.#subscription.isSilent && !session.outage;
         if (isSilent !== (this.gap !== null)) {
-            this.#setGap(isSilent ? new Error('The server has stopped reporting changes, as a node does that cannot reach the others.') : null);
+            this.#setGap(isSilent ? new Error('The server has stopped reporting changes. This node may be unable to reach the other nodes.') : null);
         }
     }
 

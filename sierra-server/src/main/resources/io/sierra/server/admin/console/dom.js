@@ -20,6 +20,32 @@ export function element(name, attributes = {}, ...children) {
     return made;
 }
 
+/**
+ * Leaves unchanged text alone, because a screen reader would announce it again.
+ *
+ * @param {HTMLElement} node
+ * @param {string} text
+ */
+export function setText(node, text) {
+    if (node.textContent !== text) {
+        node.textContent = text;
+    }
+}
+
+/**
+ * Leaves unchanged children alone, so that they keep the focus and the selection.
+ *
+ * @param {HTMLElement} node
+ * @param {HTMLElement[]} children
+ */
+export function setChildren(node, children) {
+    const fresh = node.cloneNode();
+    fresh.append(...children);
+    if (!fresh.isEqualNode(node)) {
+        node.replaceChildren(...children);
+    }
+}
+
 /** Says that something has failed, and how to try again. */
 export function failure(problem, again) {
     return element('div', {class: 'problem', role: 'alert'},

@@ -1,6 +1,6 @@
 import {copyButton, quoted, redisCli} from './copy.js';
 import {preview} from './content.js';
-import {calmly, element, field} from './dom.js';
+import {calmly, element, field, setText} from './dom.js';
 import {EventList} from './event-list.js';
 import {placeOfEvent} from './event-view.js';
 import {isErased, titleOf} from './events.js';
@@ -200,13 +200,6 @@ function freshnessOf(events) {
         return `${asOf}, waiting for the server`;
     }
     return events.isBehind ? 'catching up with new events' : 'updating live';
-}
-
-/** A screen reader would announce an unchanged status again. */
-function setText(node, text) {
-    if (node.textContent !== text) {
-        node.textContent = text;
-    }
 }
 
 /** A message contains JSON payloads verbatim, perhaps with escapes for all but ASCII, and other text as JSON strings. */

@@ -25,6 +25,17 @@ export function asErased(event) {
     return {...event, event_name: '$erased', erased: event.event_name, payload: new Uint8Array(0), metadata: new Uint8Array(0)};
 }
 
+/**
+ * Identifies a stream. Streams with different partition keys can have the same id.
+ *
+ * @param {string} id
+ * @param {string} partitionKey
+ * @returns {string}
+ */
+export function streamKey(id, partitionKey) {
+    return `${partitionKey} ${id}`;
+}
+
 /** Identifies an event. Event ids are unique only within a partition. */
 export function positionOf(event) {
     return `${event.partition_id}:${event.partition_sequence}`;

@@ -1,7 +1,7 @@
 /** Decides which events a State function receives, and finds out which events are missing. */
 
 import {explain, explainUnreadable, isPrefixDenial} from './errors.js';
-import {isErased} from './events.js';
+import {isErased, streamKey} from './events.js';
 import {STREAM as SAVED_FUNCTIONS} from './saved-folds.js';
 import {counted} from './text.js';
 
@@ -25,7 +25,7 @@ const WITHOUT_GAPS = ['$', 'request:'];
 const REMOVED = 'trimmed, expired, deleted or lost';
 
 /** The coverage of one run. Call {@link begin}, then {@link select} with each part of the events, then {@link finish}. */
-export class Coverage {
+export class FoldCoverage {
     #client;
     #scope;
     #hasTimeRange;
@@ -68,7 +68,7 @@ export class Coverage {
      */
     select(events) {
         const included = events.filter((event) => this.#includes(event.stream_id));
-        this.#otherTildeEvents += events.filter((event) => !this.#includes(event.stream_id) && isOtherTildeEvent(event)).length;
+        this.#otherTildeEvents += events.filter((event) => isOtherTildeEvent(event) && !this.#includes(event.stream_id)).length;
         for (const event of included) {
             const stream = streamKey(event.stream_id, event.partition_key);
             this.#skippedVersions += event.stream_version - (this.#nextVersions.get(stream) ?? 0);
@@ -173,15 +173,6 @@ export class Coverage {
             throw problem;
         }
     }
-}
-
-/**
- * @param {string} id
- * @param {string} partitionKey
- * @returns {string} the identity of a stream
- */
-function streamKey(id, partitionKey) {
-    return partitionKey + id;
 }
 
 /**

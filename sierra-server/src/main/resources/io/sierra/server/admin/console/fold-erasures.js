@@ -3,8 +3,7 @@ import {explain, explainUnreadable, isPrefixDenial} from './errors.js';
 import {eventOf} from './events.js';
 import {NO_EVENTS} from './fold-coverage.js';
 import {Repetition} from './repetition.js';
-
-const TOMBSTONES = '$erased';
+import {TOMBSTONE_STREAM} from './tombstones.js';
 
 /** Polls for the erasures and stream deletions in a scope. The token of the feed outlives a lost connection. */
 export class FoldErasures {
@@ -28,7 +27,7 @@ export class FoldErasures {
         this.#listener = listener;
         // ERASURES needs no permission for the stream of tombstones, but it needs a prefix.
         this.#filter = this.#prefix ? ['STREAMPREFIX', this.#prefix, ...NO_EVENTS, 'ERASURES']
-            : ['STREAMPREFIX', TOMBSTONES, 'NAMES', 2, 'StreamErased', 'StreamTrimmed'];
+            : ['STREAMPREFIX', TOMBSTONE_STREAM, 'NAMES', 2, 'StreamErased', 'StreamTrimmed'];
     }
 
     /** Marks the position from which {@link watch} reports. */
@@ -36,7 +35,7 @@ export class FoldErasures {
         return this.#attempt(async () => {
             if (!this.#prefix) {
                 // Fails without permission, whereas the feed would silently omit the tombstones.
-                await this.#session.call('ESVER', TOMBSTONES);
+                await this.#session.call('ESVER', TOMBSTONE_STREAM);
             }
             this.#token = (await this.#session.call('EFEED', 'FROM', 'LATEST', ...this.#filter)).token;
         });
@@ -70,7 +69,7 @@ export class FoldErasures {
         do {
             page = await this.#session.call('EFEED', 'AFTER', this.#token, ...this.#filter);
             this.#token = page.token;
-            page.events.map(eventOf).filter((event) => event.stream_id === TOMBSTONES).forEach((event) => this.#report(event));
+            page.events.map(eventOf).filter((event) => event.stream_id === TOMBSTONE_STREAM).forEach((event) => this.#report(event));
         } while (!page.caught_up && !this.#isStopped);
     }
 

@@ -1,6 +1,6 @@
 import {Coverage, CoverageNotice} from './coverage.js';
 import {summarizeDeadlines} from './deadline-summary.js';
-import {element} from './dom.js';
+import {element, setChildren, setText} from './dom.js';
 import {EventNames} from './event-names.js';
 import {numbered, readInfo} from './info.js';
 import {Plot} from './plot.js';
@@ -151,18 +151,12 @@ export class HealthView {
         const coverages = results.flatMap((result) => result?.coverage ?? []);
         const [state, verdict] = this.#session.outage ? ['bad', 'The server does not answer']
             : verdictOf(problems, coverages, results.includes(null));
-        if (this.#verdict.textContent !== verdict) {
-            this.#verdict.textContent = verdict;
-            this.#verdict.dataset.state = state;
-        }
+        setText(this.#verdict, verdict);
+        this.#verdict.dataset.state = state;
         this.#unchecked.show(...coverages);
         const shown = problems.length <= MAX_PROBLEMS ? problems
             : [...problems.slice(0, MAX_PROBLEMS), {sentence: `And ${counted(problems.length - MAX_PROBLEMS, 'more problem')}.`}];
-        const fresh = this.#notes.cloneNode();
-        fresh.append(...shown.map(({sentence, href}) => element('li', {class: 'problem'}, element(href ? 'a' : 'p', {href}, sentence))));
-        if (!fresh.isEqualNode(this.#notes)) {
-            this.#notes.replaceChildren(...fresh.children);
-        }
+        setChildren(this.#notes, shown.map(({sentence, href}) => element('li', {class: 'problem'}, element(href ? 'a' : 'p', {href}, sentence))));
     }
 
     /** Hides everything that comes from INFO. */

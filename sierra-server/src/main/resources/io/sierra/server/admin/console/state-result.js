@@ -1,7 +1,7 @@
 import {element, emptiness, failure, field} from './dom.js';
 import {placeOfEvent} from './event-view.js';
 import {Fold} from './fold.js';
-import {Coverage} from './fold-coverage.js';
+import {FoldCoverage} from './fold-coverage.js';
 import {FoldErasures} from './fold-erasures.js';
 import {stateTable} from './state-table.js';
 import {count, counted, seconds, time} from './text.js';
@@ -47,7 +47,7 @@ export class StateResult {
         this.#reset('Reading …');
         this.#inputs = JSON.stringify(inputs);
         this.#onRunning(true);
-        const coverage = new Coverage(this.#session, inputs.scope);
+        const coverage = new FoldCoverage(this.#session, inputs.scope);
         const run = {
             began: Date.now(),
             coverage,

@@ -1,4 +1,6 @@
-import {asErased, isErased} from './events.js';
+import {asErased, isErased, streamKey} from './events.js';
+
+export const TOMBSTONE_STREAM = '$erased';
 
 /** @typedef {Record<string, any>} Tombstone the payload of a tombstone, with its `event_name` and `partition_id` */
 
@@ -19,7 +21,7 @@ export class Tombstones {
     /** @param {Tombstone} tombstone */
     add(tombstone) {
         const {stream, partition_key: key} = tombstone;
-        const id = streamOf(key, stream);
+        const id = streamKey(stream, key);
         if (tombstone.event_name === 'StreamErased') {
             addTo(this.#erasures, id, tombstone);
         } else if (tombstone.event_name === 'PrefixExpired') {
@@ -27,7 +29,7 @@ export class Tombstones {
         } else {
             raise(this.#lastTrimmed, id, tombstone.last_version);
             if (tombstone.snapshots_end !== undefined) {
-                raise(this.#snapshotsEnd, streamOf(key, `${stream}~`), tombstone.snapshots_end);
+                raise(this.#snapshotsEnd, streamKey(`${stream}~`, key), tombstone.snapshots_end);
             }
         }
     }
@@ -42,7 +44,7 @@ export class Tombstones {
     }
 
     #hasExpired(event) {
-        const id = streamOf(event.partition_key, event.stream_id);
+        const id = streamKey(event.stream_id, event.partition_key);
         return event.stream_version <= (this.#lastTrimmed.get(id) ?? -1)
             || event.partition_sequence < (this.#snapshotsEnd.get(id) ?? 0)
             || (this.#expirations.get(event.partition_id) ?? [])
@@ -50,7 +52,7 @@ export class Tombstones {
     }
 
     #wasErased(event) {
-        return (this.#erasures.get(streamOf(event.partition_key, event.stream_id)) ?? []).some((tombstone) =>
+        return (this.#erasures.get(streamKey(event.stream_id, event.partition_key)) ?? []).some((tombstone) =>
             coversSequence(tombstone, event)
             && tombstone.first_version <= event.stream_version && event.stream_version <= tombstone.last_version);
     }
@@ -71,10 +73,6 @@ export function concerns({stream, snapshots_end: snapshotsEnd, prefix, except = 
 
 function coversSequence({first_sequence: first, last_sequence: last}, {partition_sequence: sequence}) {
     return first <= sequence && sequence <= last;
-}
-
-function streamOf(key, id) {
-    return `${key} ${id}`;
 }
 
 function addTo(lists, key, value) {

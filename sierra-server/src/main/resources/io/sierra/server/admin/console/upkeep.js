@@ -1,6 +1,6 @@
 import {describeBacklog, listPartitionGroups, listStreamGroups, noteOfflineGroups} from './backlog.js';
 import {Coverage} from './coverage.js';
-import {element} from './dom.js';
+import {element, setChildren} from './dom.js';
 import {explain, isDenial} from './errors.js';
 import {readInfo} from './info.js';
 import {address} from './place.js';
@@ -121,11 +121,7 @@ class Card {
     }
 
     draw(lines) {
-        const fresh = element('ul', {}, lines);
-        if (!fresh.isEqualNode(this.#lines)) {
-            this.#lines.replaceWith(fresh);
-            this.#lines = fresh;
-        }
+        setChildren(this.#lines, lines);
         this.element.hidden = lines.length === 0;
     }
 }
