@@ -106,6 +106,25 @@ final class ConsoleFailuresTest {
     }
 
     @Test
+    void fiveNodesWithThreeReplicas_showTheirLayout_andANodeThatIsDown() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 5, 3)) {
+            cluster.startAll();
+            try (AdminListener admin = consoleOf(cluster)) {
+                browser.open(pageOf(admin) + "#/health");
+                browser.await(".tiles", "Cells");
+                assertThat(browser.textOf(".tiles")).doesNotContain("the reason is unknown");
+
+                cluster.stop(4);
+
+                browser.await(".notes", "Node 4 is down.");
+                browser.await(PARTITIONS, "1 replica unavailable");
+                assertThat(browser.textOf(PARTITIONS)).contains("ok");
+                assertThat(browser.textOf(".notes")).doesNotContain("partitioned");
+            }
+        }
+    }
+
+    @Test
     void fullDisk_isAProblem() throws Exception {
         FaultyDevice disk = new FaultyDevice(FileDevice.open(directory));
         StoreOptions store =

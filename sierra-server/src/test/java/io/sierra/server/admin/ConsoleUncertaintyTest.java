@@ -75,6 +75,38 @@ final class ConsoleUncertaintyTest extends ConsoleBrowserFixture {
         browser.await(".notes", "The group is 12,000 events behind");
     }
 
+    /** These states are hard to produce, so the test adds their fields to a real INFO reply. */
+    @Test
+    void conflictsBlockedCopiesAndLag_areProblems() {
+        open("streams");
+
+        String problems =
+                browser.evaluate(
+                        """
+                        (async () => {
+                            const {Connection} = await import('/console/connection.js');
+                            const {readInfo} = await import('/console/info.js');
+                            const {serverProblems} = await import('/console/problems.js');
+                            const fields = await readInfo(await Connection.open(null), 'everything');
+                            fields.set('cluster_conflict_7', 'first_sequence=1,end_sequence=2');
+                            fields.set('cluster_copy_state', 'disk_full');
+                            fields.set('cluster_copy_reason', 'the disk is full');
+                            fields.set('cluster_node_1', 'state=up,lag=10000');
+                            fields.set('cluster_node_2', 'state=up,lag=10001');
+                            fields.set('index_merges_lag', '1');
+                            return serverProblems(fields).map(({sentence}) => sentence).join('|');
+                        })()
+                        """);
+
+        assertThat(problems)
+                .contains(
+                        "The replicas of partition 7 conflict.",
+                        "This node cannot copy its partitions: the disk is full",
+                        "Node 2 is 10,001 log entries behind.",
+                        "Index merges are falling behind")
+                .doesNotContain("Node 1");
+    }
+
     @Test
     void unansweredChange_mayHaveBeenApplied() {
         open("streams");
