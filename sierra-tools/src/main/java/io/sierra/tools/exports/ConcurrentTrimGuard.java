@@ -1,5 +1,7 @@
 package io.sierra.tools.exports;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.tools.CommandFailedException;
@@ -7,48 +9,43 @@ import io.sierra.tools.remote.ReconnectingClient;
 import io.sierra.tools.remote.StreamRef;
 import java.io.IOException;
 import java.util.List;
-import org.agrona.collections.Long2LongHashMap;
+import java.util.UUID;
 
 /**
  * Ends an export that would lack the middle of a stream, because a trim has overtaken the scan. An
  * export with tombstones needs no guard: the import drops the events that the trim removed.
  */
-final class ConcurrentTrimGuard {
-    private static final long ABSENT = -1;
-    private static final long FNV_OFFSET = 0xcbf29ce484222325L;
-    private static final long FNV_PRIME = 0x100000001b3L;
-
-    /** Keeps the table below an eighth of the heap. Beyond that, older streams are forgotten. */
+final class ConcurrentTrimGuard implements AutoCloseable {
+    /** Keeps the table of versions below an eighth of the heap. */
     private static final long MAX_STREAMS = HeapBudgetPlan.CURRENT.heapBytes() / 8 / 64;
 
     private final ReconnectingClient link;
-
-    /** By stream hash, the last exported version. */
-    private final Long2LongHashMap versions = new Long2LongHashMap(ABSENT);
+    private final VersionGapFinder gaps;
 
     ConcurrentTrimGuard(ReconnectingClient link) {
         this.link = link;
+        this.gaps = new VersionGapFinder(MAX_STREAMS, this::requireUntrimmed);
     }
 
     void check(List<RespValue.Dictionary> exported) throws IOException {
-        if (versions.size() > MAX_STREAMS) {
-            versions.clear();
-        }
         for (RespValue.Dictionary event : exported) {
-            long hash =
-                    hash(hash(FNV_OFFSET, event.bytes("stream_id")), event.bytes("partition_key"));
-            long version = event.number("stream_version");
-            long previous = versions.put(hash, version);
-            if (previous != ABSENT && version > previous + 1) {
-                requireUntrimmed(event, previous);
-            }
+            gaps.add(
+                    event.bytes("stream_id"),
+                    event.bytes("partition_key"),
+                    event.number("stream_version"));
         }
     }
 
+    /** Completes the check. Call after the last event. */
+    void finish() throws IOException {
+        gaps.finish();
+    }
+
     /** A gap is also left by an accepted loss, or by an erased event that the export excludes. */
-    private void requireUntrimmed(RespValue.Dictionary event, long version) throws IOException {
-        String id = event.text("stream_id");
-        StreamRef stream = new StreamRef(id, ExportPlan.keyIn(event).toUuid());
+    private void requireUntrimmed(byte[] streamId, byte[] partitionKey, long version)
+            throws IOException {
+        String id = new String(streamId, UTF_8);
+        StreamRef stream = new StreamRef(id, UUID.fromString(new String(partitionKey, UTF_8)));
         if (StreamRef.hasApplicationEvents(id)
                 && stream.firstPage(version, version, link).isEmpty()) {
             throw new CommandFailedException(
@@ -57,12 +54,8 @@ final class ConcurrentTrimGuard {
         }
     }
 
-    /** Continues an FNV-1a hash, which is much cheaper than {@link StreamRef#hash}. */
-    private static long hash(long start, byte[] bytes) {
-        long hash = start;
-        for (byte next : bytes) {
-            hash = (hash ^ next) * FNV_PRIME;
-        }
-        return hash;
+    @Override
+    public void close() throws IOException {
+        gaps.close();
     }
 }

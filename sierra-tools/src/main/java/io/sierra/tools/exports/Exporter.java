@@ -60,6 +60,19 @@ final class Exporter implements ScanMerger.Receiver {
     /** Writes the events and deadlines of the scans. Returns the number of events. */
     long export(List<ExportScanSpec> scans) throws IOException {
         expected = scans.stream().mapToLong(ExportScanSpec::count).sum();
+        try (trims) {
+            read(scans);
+            if (trims != null) {
+                trims.finish();
+            }
+        }
+        if (deadlines != null) {
+            deadlines.finish(writer);
+        }
+        return written;
+    }
+
+    private void read(List<ExportScanSpec> scans) throws IOException {
         if (scans.getFirst().isOfStream()) {
             for (ExportScanSpec scan : scans) {
                 var _ = ScanMerger.merge(List.of(scan), link, this);
@@ -67,10 +80,6 @@ final class Exporter implements ScanMerger.Receiver {
         } else {
             var _ = ScanMerger.merge(scans, link, this);
         }
-        if (deadlines != null) {
-            deadlines.finish(writer);
-        }
-        return written;
     }
 
     @Override

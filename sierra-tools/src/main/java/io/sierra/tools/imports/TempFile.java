@@ -14,10 +14,10 @@ import java.nio.file.StandardOpenOption;
  * A private temporary file that is written once and then read. On Unix it is unlinked as soon as it
  * is open, so a killed process leaves no event contents behind.
  */
-final class TempFile implements AutoCloseable {
+public final class TempFile implements AutoCloseable {
     private final FileChannel channel;
 
-    TempFile() throws IOException {
+    public TempFile() throws IOException {
         channel =
                 FileChannel.open(
                         InodeExhaustionDetector.explaining(
@@ -36,12 +36,12 @@ final class TempFile implements AutoCloseable {
     }
 
     /** Returns a stream that writes to the file. The caller must not close it. */
-    OutputStream output() {
+    public OutputStream output() {
         return Channels.newOutputStream(channel);
     }
 
     /** Returns an independent stream from the beginning. Closing it leaves the file open. */
-    InputStream input() {
+    public InputStream input() {
         return inputFrom(0);
     }
 
