@@ -7,7 +7,7 @@
 
   <groupId>io.sierra</groupId>
   <artifactId>sierra</artifactId>
-  <version>0.11.0</version>
+  <version>0.12.0</version>
   <packaging>pom</packaging>
   <name>SierraDB for the JVM</name>
   <description>A clustered event store that speaks the Redis protocol.</description>

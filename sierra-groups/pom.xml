@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.sierra</groupId>
     <artifactId>sierra</artifactId>
-    <version>0.11.0</version>
+    <version>0.12.0</version>
   </parent>
   <artifactId>sierra-groups</artifactId>
   <name>SierraDB consumer groups</name>

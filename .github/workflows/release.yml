@@ -5,7 +5,7 @@ on:
   workflow_dispatch:
     inputs:
       version:
-        description: Version, such as 0.11.0
+        description: Version, such as 0.12.0
         required: true
       publish:
         description: Publish it; otherwise this is a dry run

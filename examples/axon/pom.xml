@@ -12,7 +12,7 @@
     <maven.compiler.release>21</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <axon.version>5.0.1</axon.version>
-    <sierra.version>0.11.0</sierra.version>
+    <sierra.version>0.12.0</sierra.version>
   </properties>
 
   <dependencies>

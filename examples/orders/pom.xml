@@ -11,7 +11,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <sierra.version>0.11.0</sierra.version>
+    <sierra.version>0.12.0</sierra.version>
   </properties>
 
   <dependencies>

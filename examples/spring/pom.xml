@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <sierra.version>0.11.0</sierra.version>
+    <sierra.version>0.12.0</sierra.version>
   </properties>
 
   <dependencies>

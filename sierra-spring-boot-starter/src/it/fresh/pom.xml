@@ -15,7 +15,7 @@
 	<name>demo</name>
 	<properties>
 		<java.version>17</java.version>
-		<sierra.version>0.11.0</sierra.version>
+		<sierra.version>0.12.0</sierra.version>
 	</properties>
 	<dependencies>
 		<dependency>

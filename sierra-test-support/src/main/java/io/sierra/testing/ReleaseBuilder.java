@@ -12,8 +12,8 @@ import java.util.List;
 
 /** Builds an older commit, and keeps the build in the user's cache directory. */
 public final class ReleaseBuilder {
-    /** The commit of release 0.10.0, which must work in one cluster with the current version. */
-    public static final String PREVIOUS = "1c20d61e";
+    /** The commit of release 0.11.0, which must work in one cluster with the current version. */
+    public static final String PREVIOUS = "579efa297";
 
     private static final String JAR = "sierra-server/target/sierra-server.jar";
 
