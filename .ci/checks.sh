@@ -1,4 +1,4 @@
-# Runs named checks, and skips each check that has passed with the same inputs. .ci/run and bin/soak source this file in
+# Runs named checks, and skips each check that has passed with the same inputs. .ci/run and dev/soak source this file in
 # the project's root, and define describe_machine.
 # shellcheck shell=bash
 

@@ -1,5 +1,5 @@
-# Names the inputs that .ci/run and bin/soak share, and divides the system tests into checks. Files that no check names,
-# such as pom.xml, .ci, bin and config, are inputs of every check.
+# Names the inputs that .ci/run and dev/soak share, and divides the system tests into checks. Files that no check names,
+# such as pom.xml, .ci, bin, dev and config, are inputs of every check.
 # shellcheck shell=bash
 
 pages=(docs README.md CHANGELOG.md CONTRIBUTING.md mkdocs.yml)

@@ -86,7 +86,7 @@ install_programs() {
   install command weed seaweedfs
   install conda mysql mysql-server
   export MYSQLD=$programs/mysql/bin/mysqld # not on the PATH, where MariaDB has programs of the same names
-  install conda kubernetes etcd kubernetes-server kubernetes-client # for bin/soak, which must not change the keys
+  install conda kubernetes etcd kubernetes-server kubernetes-client # for dev/soak, which must not change the keys
   install promtool
   install containers
   install kafka

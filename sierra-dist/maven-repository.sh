@@ -1,4 +1,4 @@
-# Creates local Maven repositories for .ci/run and bin/try-release, which source this file.
+# Creates local Maven repositories for .ci/run and dev/try-release, which source this file.
 # shellcheck shell=bash
 
 # The new repository has the libraries that the user has downloaded, and no artifact of this project. Maven rewrites

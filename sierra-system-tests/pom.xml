@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-system-tests</artifactId>
   <name>SierraDB system tests</name>
-  <description>Crash and upgrade tests of real server processes, and the API check. The system tier runs a few rounds of each crash test, and bin/crash-test runs any number.</description>
+  <description>Crash and upgrade tests of real server processes, and the API check. The system tier runs a few rounds of each crash test, and dev/crash-test runs any number.</description>
 
   <properties>
     <kafka.version>4.4.0</kafka.version>
@@ -252,7 +252,7 @@
       </build>
     </profile>
     <profile>
-      <!-- For bin/crash-test: a quick build that compiles the scenarios and writes their class path. -->
+      <!-- For dev/crash-test: a quick build that compiles the scenarios and writes their class path. -->
       <id>crash-test</id>
       <properties>
         <maven.test.skip>false</maven.test.skip>

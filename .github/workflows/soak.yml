@@ -28,8 +28,8 @@ jobs:
         with: {go-version: '1.27', cache: false}
       - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
-      - name: Run bin/soak as root, which the installations and the disk and network faults need
-        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" bin/soak --for 5h --fail-on-skip
+      - name: Run dev/soak as root, which the installations and the disk and network faults need
+        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" dev/soak --for 5h --fail-on-skip
 
   coverage:
     runs-on: ubuntu-24.04

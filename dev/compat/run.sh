@@ -6,15 +6,15 @@
 #   redis-py   its tests of streams, as they are
 #   watermill  the tests of watermill-redisstream, with our port in place of 6379
 #
-#   compat/run.sh replies
+#   dev/compat/run.sh replies
 #
 # Also: BENCH_DIR, SIERRADB (the launcher), SIERRA_PORT (the proxy takes the next one), REDIS_PORT. Needs redis-cli,
 # Python 3 and Go; fetches the tests.
 set -euo pipefail
 unset CDPATH
 
-. "$(dirname "$0")/../bench/lib.sh"
-compat=$root/compat
+. "$(dirname "$0")/../../bench/lib.sh"
+compat=$root/dev/compat
 proxy_port=$((sierra_port + 1))
 
 replies() {

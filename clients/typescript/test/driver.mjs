@@ -1,4 +1,4 @@
-// Runs the jobs of `bin/crash-test languages`. LanguageDriver.java describes them.
+// Runs the jobs of `dev/crash-test languages`. LanguageDriver.java describes them.
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates a store with random appends, disk faults, kills and power losses. Acknowledged appends
- * must survive, and other appends must be atomic. {@code bin/simulate} runs more seeds.
+ * must survive, and other appends must be atomic. {@code dev/simulate} runs more seeds.
  */
 @IntegrationTest
 final class SimulationTest {

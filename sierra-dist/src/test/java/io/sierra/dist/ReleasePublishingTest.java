@@ -67,7 +67,7 @@ class ReleasePublishingTest {
     }
 
     private void createFakeBuild() throws IOException {
-        script(checkout.resolve("bin/try-release"), "step trial");
+        script(checkout.resolve("dev/try-release"), "step trial");
         script(checkout.resolve("sierra-dist/link-java"), "");
         script(checkout.resolve("docker/build-image"), "");
         script(

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimulationLauncher {
     private static final String USAGE =
             """
-            usage: bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
+            usage: dev/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
                                 [--seeds FROM..TO | --for DURATION] [--threads N]
-                   bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
+                   dev/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
                                 --seed N [--trace]
 
             Runs a store on a simulated disk that fails, fills up, corrupts data and loses power.
@@ -181,7 +181,7 @@ public final class SimulationLauncher {
     /** Returns the command that replays a seed. */
     private static String replay(String option, long seed) {
         String chosen = option.isEmpty() ? "" : option + " ";
-        return "  bin/simulate " + chosen + "--seed " + seed + " --trace";
+        return "  dev/simulate " + chosen + "--seed " + seed + " --trace";
     }
 
     /** Formats failures for a test's message, each with the command that replays it. */

@@ -33,7 +33,7 @@ public final class SimulationRun {
      * Runs consecutive seeds on all processors, and fails with the commands that replay failed
      * seeds.
      *
-     * @param option the option of {@code bin/simulate} that selects the simulation
+     * @param option the option of {@code dev/simulate} that selects the simulation
      */
     public static void assertPasses(String option, Simulation simulation, LongStream seeds) {
         LongSummaryStatistics range = seeds.summaryStatistics();

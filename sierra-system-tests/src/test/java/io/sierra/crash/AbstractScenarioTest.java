@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Base class for tests that run a few rounds of a scenario. The tests are split into several
- * classes so that they run in parallel. {@code bin/crash-test} runs any scenario for longer.
+ * classes so that they run in parallel. {@code dev/crash-test} runs any scenario for longer.
  */
 abstract class AbstractScenarioTest {
     @TempDir Path directory;

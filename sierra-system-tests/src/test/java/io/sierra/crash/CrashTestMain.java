@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code bin/crash-test}: runs scenarios and prints a table of their results. */
+/** The command {@code dev/crash-test}: runs scenarios and prints a table of their results. */
 @Command(
         name = "crash-test",
         description = "Injects faults into a real server and checks that it loses no data.",

@@ -23,7 +23,7 @@ final class PostgresServer implements AutoCloseable {
 
     PostgresServer(Path home) throws IOException, InterruptedException {
         address = new InetSocketAddress(InetAddress.getLoopbackAddress(), TestPorts.forNodes(1));
-        script = home.resolve("bin/test-postgres").toString();
+        script = home.resolve("dev/test-postgres").toString();
         folder = Files.createTempDirectory("sierra-postgres").toString();
         url = ShellCommandRunner.run(script, "start", folder, Integer.toString(address.getPort()));
     }

@@ -47,7 +47,7 @@ final class ScenarioRunner {
             return skipped(scenario, "needs " + String.join(", ", missing));
         }
         String replay =
-                "bin/crash-test --seed %d --rounds %d%s %s"
+                "dev/crash-test --seed %d --rounds %d%s %s"
                         .formatted(seed, rounds, clusters.asFlags(), scenario.name());
         out.println("=== " + scenario.name() + ": " + replay);
         Path directory = work.resolve(scenario.name());

@@ -4,7 +4,7 @@ import io.sierra.testing.TestScale;
 
 /**
  * The size of a scenario. The system tier runs a sample, with less data and a lighter load. {@code
- * bin/crash-test} and exhaustive JUnit runs use the full size.
+ * dev/crash-test} and exhaustive JUnit runs use the full size.
  */
 final class ScenarioScale {
     /** System property for JUnit runs: disables the optimizing compiler, and shortens scenarios. */

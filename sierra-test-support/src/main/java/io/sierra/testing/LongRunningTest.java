@@ -8,7 +8,7 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test that runs only in {@code bin/soak}, because it takes minutes of processor time, or
+ * Marks a test that runs only in {@code dev/soak}, because it takes minutes of processor time, or
  * builds a release before the previous one.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})

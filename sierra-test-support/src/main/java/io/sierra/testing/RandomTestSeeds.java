@@ -22,7 +22,7 @@ public final class RandomTestSeeds {
         return from(first, TestScale.choose(reducedCount, fullCount));
     }
 
-    /** Returns the seeds of a {@link ScaledTest} that runs further seeds in {@code bin/soak}. */
+    /** Returns the seeds of a {@link ScaledTest} that runs further seeds in {@code dev/soak}. */
     public static LongStream from(
             long first, int reducedCount, int fullCount, int exhaustiveCount) {
         return from(first, TestScale.choose(reducedCount, fullCount, exhaustiveCount));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Marks a test that runs a fixed sample of its cases in its own tier, and all cases in {@code
- * bin/soak}. Unlike a {@link ScaledTest}, the test is too slow to repeat in the system tier.
+ * dev/soak}. Unlike a {@link ScaledTest}, the test is too slow to repeat in the system tier.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

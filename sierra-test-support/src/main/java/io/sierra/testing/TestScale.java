@@ -4,7 +4,7 @@ import java.util.stream.IntStream;
 
 /**
  * The size at which tests run: reduced in {@code ./mvnw verify}, full in the system tier, and
- * exhaustive in {@code bin/soak}. An exhaustive run also counts as full.
+ * exhaustive in {@code dev/soak}. An exhaustive run also counts as full.
  */
 public final class TestScale {
     private TestScale() {}
@@ -19,7 +19,7 @@ public final class TestScale {
         return Boolean.getBoolean("sierra.exhaustive");
     }
 
-    /** Returns the size of a slow system test: {@code sample}, except in {@code bin/soak}. */
+    /** Returns the size of a slow system test: {@code sample}, except in {@code dev/soak}. */
     public static <T> T sampled(T sample, T exhaustive) {
         return isExhaustive() ? exhaustive : sample;
     }
@@ -31,7 +31,7 @@ public final class TestScale {
 
     /**
      * Chooses the size of a test whose exhaustive form is too slow for the system tier, and runs in
-     * {@code bin/soak}.
+     * {@code dev/soak}.
      */
     public static <T> T choose(T reduced, T full, T exhaustive) {
         return sampled(choose(reduced, full), exhaustive);

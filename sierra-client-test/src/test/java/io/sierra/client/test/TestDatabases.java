@@ -127,7 +127,7 @@ public final class TestDatabases {
     }
 
     private static Process run(String script, String... arguments) throws IOException {
-        Stream<String> program = Stream.of(Path.of("..", "bin", script).toString());
+        Stream<String> program = Stream.of(Path.of("..", "dev", script).toString());
         return new ProcessBuilder(Stream.concat(program, Stream.of(arguments)).toList())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

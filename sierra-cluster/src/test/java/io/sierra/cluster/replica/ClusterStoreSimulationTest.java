@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs a few seeds of {@link ClusterStoreSimulation}; {@code bin/simulate --cluster} runs more. */
+/** Runs a few seeds of {@link ClusterStoreSimulation}; {@code dev/simulate --cluster} runs more. */
 @IntegrationTest
 final class ClusterStoreSimulationTest {
     @Test

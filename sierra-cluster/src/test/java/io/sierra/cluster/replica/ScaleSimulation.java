@@ -4,7 +4,7 @@ import static io.sierra.cluster.replica.ScaleCluster.SECOND;
 
 import java.io.IOException;
 
-/** {@code bin/simulate --scale}: reports the traffic of large clusters with 1,024 partitions. */
+/** {@code dev/simulate --scale}: reports the traffic of large clusters with 1,024 partitions. */
 final class ScaleSimulation {
     private static final int PARTITIONS = 1_024;
     private static final int APPENDS_PER_NODE_AND_SECOND = 500;

@@ -28,6 +28,7 @@ class DocumentationLinksTest {
                     "bin",
                     "config",
                     "deploy",
+                    "dev",
                     "docker",
                     "sierra-backup/src",
                     "sierra-bench/src",

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The whole year, or {@code -Dsierra.days}. It compares CPU times, so it must run alone: its name
- * keeps it out of all tiers, and {@code bin/soak} has a step for it.
+ * keeps it out of all tiers, and {@code dev/soak} has a step for it.
  */
 final class YearSoak {
     @Test

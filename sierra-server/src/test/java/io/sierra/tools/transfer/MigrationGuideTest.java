@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ReadsManual
 final class MigrationGuideTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final String POSTGRES = ROOT.resolve("bin/test-postgres").toString();
+    private static final String POSTGRES = ROOT.resolve("dev/test-postgres").toString();
     private static final int EVENTS = 60;
     private static final int OLD_EVENTS = 50;
     private static final String SETTLED = "WHERE latest < now() - interval '1 hour'";

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the first few seeds of {@code bin/simulate --transfer}. */
+/** Runs the first few seeds of {@code dev/simulate --transfer}. */
 @IntegrationTest
 final class TransferSimulationTest {
     @Test

@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
-/** The entry point of {@code bin/simulate --groups}. */
+/** The entry point of {@code dev/simulate --groups}. */
 public final class GroupSimulationMain {
     static final String OPTION = "--groups";
 

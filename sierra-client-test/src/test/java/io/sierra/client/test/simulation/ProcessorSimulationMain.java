@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
-/** The entry point of {@code bin/simulate --processors}. */
+/** The entry point of {@code dev/simulate --processors}. */
 public final class ProcessorSimulationMain {
     static final String OPTION = "--processors";
 
