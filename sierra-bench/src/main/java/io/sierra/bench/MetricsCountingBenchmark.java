@@ -31,7 +31,11 @@ public class MetricsCountingBenchmark {
     private static final int REPLY_BYTES = 180;
 
     private final EventLoopMetrics metrics =
-            new ServerMetrics(List.of("eappend"), 1, new StateMemoryBudget(/* memoryBytes= */ 0))
+            new ServerMetrics(
+                            List.of("eappend"),
+                            1,
+                            new StateMemoryBudget(/* memoryBytes= */ 0),
+                            /* subscriptions= */ () -> 0)
                     .loop(0);
 
     @Benchmark

@@ -1,6 +1,7 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.clone.CloneService;
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
@@ -29,8 +30,7 @@ import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
 import io.sierra.cluster.subscription.LeaderConnectivity;
-import io.sierra.cluster.subscription.PartitionAvailabilityCache;
-import io.sierra.cluster.subscription.SubscriptionManager;
+import io.sierra.cluster.subscription.WatchListener;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.id.PartitionKeyRule;
@@ -86,8 +86,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A {@link Node} that keeps its events in a local data directory, either standalone or as a member
- * of a cluster. It opens the store, passes appends to its {@link WritePath}, provides the reader
- * and the subscriptions, and shuts them all down in order. Thread-safe.
+ * of a cluster. It opens the store, passes appends to its {@link WritePath}, provides the reader,
+ * and publishes commits. Thread-safe.
  */
 public final class LocalNode implements Node {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
@@ -110,7 +110,7 @@ public final class LocalNode implements Node {
 
     private final SegmentAges ages;
     private final NodeMaintenance maintenance;
-    private final SubscriptionManager subscriptions;
+    private final CommitPublisher commits;
     private final WritePath writePath;
 
     /** Shared by all reads that wait for every partition. */
@@ -150,18 +150,12 @@ public final class LocalNode implements Node {
             remote.answerAgesBy(ages::agedEnd);
             remote.answerClockJumpBy(ages.watch()::jumpMillis);
         }
-        this.subscriptions =
-                new SubscriptionManager(
-                        store.partitioning(),
-                        reader,
+        this.commits =
+                new CommitPublisher(
                         this::offlineReason,
-                        this::connectivity,
                         this::availabilityVersion,
-                        this::readBarrier,
-                        options.subscriptionThreads());
-        if (remote != null) {
-            subscriptions.reportWatchersTo(remote.watched());
-        }
+                        this::connectivity,
+                        remote == null ? WatchListener.NONE : remote.watched());
         this.maintenance = new NodeMaintenance(options, store, device, this::writePath);
         store.onDamage(new CorruptionHandler());
         this.writePath =
@@ -170,7 +164,7 @@ public final class LocalNode implements Node {
                         store,
                         device,
                         shared,
-                        subscriptions::onBatch,
+                        commits::publishBatch,
                         deadlines,
                         zone,
                         clone);
@@ -179,7 +173,7 @@ public final class LocalNode implements Node {
             cloning.start();
         }
         for (Bucket bucket : buckets) {
-            bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
+            bucket.onChange(() -> commits.publishLoaded(bucket.bucketId()));
         }
         this.backupRequests = shared == null ? null : startBackupResponder(shared);
     }
@@ -669,8 +663,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public SubscriptionManager subscriptions() {
-        return subscriptions;
+    public CommitPublisher commits() {
+        return commits;
     }
 
     /**
@@ -686,11 +680,11 @@ public final class LocalNode implements Node {
         return reason == null ? null : new Failure.PartitionFailed(partitionId, reason);
     }
 
-    /** See {@link PartitionAvailabilityCache}. Covers all that {@link #offlineReason} reads. */
+    /** Covers all that {@link #offlineReason} reads. */
     private long availabilityVersion() {
         for (Bucket bucket : buckets) {
             if (!(bucket.state() instanceof Bucket.Open(BucketStore open) && open.isIntact())) {
-                return PartitionAvailabilityCache.NO_VERSION;
+                return CommitPublisher.NO_VERSION;
             }
         }
         if (known == null) {
@@ -698,7 +692,7 @@ public final class LocalNode implements Node {
         }
         return fence() == null && known.offline().isIdle()
                 ? known.version()
-                : PartitionAvailabilityCache.NO_VERSION;
+                : CommitPublisher.NO_VERSION;
     }
 
     private boolean isServedRemotely(int partitionId) {
@@ -866,7 +860,6 @@ public final class LocalNode implements Node {
                 ender.join();
             }
             maintenance.stop();
-            subscriptions.close();
             Handshake.Layout layout = nextLayout;
             if (cloning != null && cloning.completion().isDone()) {
                 install(cloning.completion().resultNow());

@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
 import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.health.UserListTracker;
@@ -14,7 +15,6 @@ import io.sierra.cluster.status.NodeErasureStatus;
 import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
-import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -82,7 +82,8 @@ public interface Node extends AutoCloseable {
     /** Returns the reader of committed events. */
     EventReader reader();
 
-    SubscriptionManager subscriptions();
+    /** Returns the source of notifications for consumers that wait for new events. */
+    CommitPublisher commits();
 
     /** Returns the {@link io.sierra.storage.meta.FormatFeatures} currently enabled in the store. */
     default Set<String> features() {

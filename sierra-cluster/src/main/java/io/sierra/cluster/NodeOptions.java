@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param syncPolicy when an append is synced to disk, relative to its acknowledgement
  * @param syncInterval time between syncs under {@link SyncPolicy#INTERVAL}
  * @param writerThreads number of writer threads; must divide the bucket count
- * @param subscriptionThreads threads that read the log for subscriptions, at least 1
  * @param cluster cluster settings; null for a standalone node
  */
 public record NodeOptions(
@@ -23,11 +22,7 @@ public record NodeOptions(
         SyncPolicy syncPolicy,
         Duration syncInterval,
         int writerThreads,
-        int subscriptionThreads,
         @Nullable ClusterOptions cluster) {
-    /** Two threads, so that one blocking disk read does not stall all subscriptions. */
-    private static final int DEFAULT_SUBSCRIPTION_THREADS = 2;
-
     public NodeOptions {
         int buckets = store.partitioning().bucketCount();
         if (writerThreads < 1 || buckets % writerThreads != 0) {
@@ -49,7 +44,6 @@ public record NodeOptions(
                 SyncPolicy.ALWAYS,
                 Duration.ofMillis(5),
                 store.partitioning().bucketCount(),
-                DEFAULT_SUBSCRIPTION_THREADS,
                 /* cluster= */ null);
     }
 
@@ -61,18 +55,10 @@ public record NodeOptions(
                 syncPolicy,
                 syncInterval,
                 other.partitioning().bucketCount(),
-                subscriptionThreads,
                 cluster);
     }
 
     public NodeOptions withCluster(ClusterOptions options) {
-        return new NodeOptions(
-                directory,
-                store,
-                syncPolicy,
-                syncInterval,
-                writerThreads,
-                subscriptionThreads,
-                options);
+        return new NodeOptions(directory, store, syncPolicy, syncInterval, writerThreads, options);
     }
 }

@@ -1,8 +1,8 @@
 /**
  * One node of the event store, standalone or in a cluster: the layer between the server's commands
  * and the storage engine. Start with {@link Node}, the interface through which the server appends,
- * reads and subscribes. Its implementation, {@link LocalNode}, opens the store and assembles the
- * subpackages, which never refer back to that class.
+ * reads and learns of commits. Its implementation, {@link LocalNode}, opens the store and assembles
+ * the subpackages, which never refer back to that class.
  *
  * <p>An append passes through {@code io.sierra.cluster.node}, {@code io.sierra.cluster.routing} to
  * the partition's leader, and {@code io.sierra.cluster.replica}, which runs the Raft-like protocol

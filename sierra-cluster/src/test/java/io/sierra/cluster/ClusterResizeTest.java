@@ -32,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ final class ClusterResizeTest {
     private static final int MANY = 5;
 
     @TempDir Path directory;
+    @AutoClose final NodeSubscriptions subscriptions = new NodeSubscriptions();
 
     private static ClusterStatus statusOf(LocalNode node) {
         return Objects.requireNonNull(node.clusterStatus());
@@ -351,7 +353,7 @@ final class ClusterResizeTest {
     }
 
     /** Subscribes to all partitions from the start, and checks that sequences have no gaps. */
-    private static final class CheckingSubscriber implements Subscriber {
+    private final class CheckingSubscriber implements Subscriber {
         private final Map<String, EventId> events = new ConcurrentHashMap<>();
         private final Map<Integer, Long> ends = new ConcurrentHashMap<>();
         private final Queue<String> problems = new ConcurrentLinkedQueue<>();
@@ -362,7 +364,8 @@ final class ClusterResizeTest {
                     () ->
                             IntStream.range(0, node.partitioning().partitionCount())
                                     .allMatch(id -> node.failureOf(id) == null));
-            node.subscriptions()
+            subscriptions
+                    .of(node)
                     .open(
                             new Command.SubscribePartitions(
                                     new Command.PartitionSet.All(),
@@ -371,7 +374,7 @@ final class ClusterResizeTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
-                            node.subscriptions().clusterGuard(),
+                            subscriptions.of(node).clusterGuard(),
                             this)
                     .start();
         }

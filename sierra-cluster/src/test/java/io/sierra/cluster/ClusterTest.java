@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ final class ClusterTest {
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
 
     @TempDir Path directory;
+    @AutoClose final NodeSubscriptions subscriptions = new NodeSubscriptions();
 
     @Test
     void append_isVisibleOnItsNodeImmediately_andOnOtherNodesEventually() throws Exception {
@@ -162,12 +164,17 @@ final class ClusterTest {
             TestCluster.await("all have three voters", () -> hasVoters(cluster.node(0), 3));
             CollectingSubscriber beating =
                     CollectingSubscriber.ofAll(
-                            cluster.node(0), /* heartbeatMillis= */ 100, StalenessGuard.NONE);
+                            subscriptions.of(cluster.node(0)),
+                            /* heartbeatMillis= */ 100,
+                            StalenessGuard.NONE);
             CollectingSubscriber waiting =
                     CollectingSubscriber.ofAll(
-                            cluster.node(0), /* heartbeatMillis= */ 0, StalenessGuard.NONE);
+                            subscriptions.of(cluster.node(0)),
+                            /* heartbeatMillis= */ 0,
+                            StalenessGuard.NONE);
             CollectingSubscriber current =
-                    CollectingSubscriber.ofAll(cluster.node(0), /* heartbeatMillis= */ 0);
+                    CollectingSubscriber.ofAll(
+                            subscriptions.of(cluster.node(0)), /* heartbeatMillis= */ 0);
             TestCluster.await("there are heartbeats", () -> beating.heartbeats.get() > 1);
             cluster.stop(1);
             cluster.stop(2);

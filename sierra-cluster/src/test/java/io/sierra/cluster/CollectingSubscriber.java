@@ -4,6 +4,7 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.cluster.subscription.StalenessGuard;
 import io.sierra.cluster.subscription.Subscriber;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.reply.Failure;
@@ -21,11 +22,12 @@ final class CollectingSubscriber implements Subscriber {
     final AtomicInteger heartbeats = new AtomicInteger();
 
     /** Subscribes to all partitions from their beginning. */
-    static CollectingSubscriber ofAll(LocalNode node, long heartbeatMillis) {
-        return ofAll(node, heartbeatMillis, node.subscriptions().clusterGuard());
+    static CollectingSubscriber ofAll(SubscriptionManager subscriptions, long heartbeatMillis) {
+        return ofAll(subscriptions, heartbeatMillis, subscriptions.clusterGuard());
     }
 
-    static CollectingSubscriber ofAll(LocalNode node, long heartbeatMillis, StalenessGuard guard) {
+    static CollectingSubscriber ofAll(
+            SubscriptionManager subscriptions, long heartbeatMillis, StalenessGuard guard) {
         CollectingSubscriber collector = new CollectingSubscriber();
         SubscriptionOptions options =
                 new SubscriptionOptions(
@@ -35,7 +37,7 @@ final class CollectingSubscriber implements Subscriber {
                         new byte[0],
                         false,
                         /* pushKind= */ null);
-        node.subscriptions()
+        subscriptions
                 .open(
                         new Command.SubscribePartitions(
                                 new Command.PartitionSet.All(),

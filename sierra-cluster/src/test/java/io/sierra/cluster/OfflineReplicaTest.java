@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ final class OfflineReplicaTest {
     private static final StreamId STREAM = StreamId.of("order-1");
 
     @TempDir Path directory;
+    @AutoClose final NodeSubscriptions subscriptions = new NodeSubscriptions();
 
     private static int partitionOn(LocalNode node) {
         return node.partitioning().partitionOf(STREAM.defaultPartitionKey());
@@ -70,7 +72,8 @@ final class OfflineReplicaTest {
                     "all partitions are known",
                     () -> IntStream.range(0, 8).allMatch(id -> formerLeader.failureOf(id) == null));
 
-            CollectingSubscriber subscriber = CollectingSubscriber.ofAll(formerLeader, 0);
+            CollectingSubscriber subscriber =
+                    CollectingSubscriber.ofAll(subscriptions.of(formerLeader), 0);
 
             formerLeader.store().reportDamage(partition, "a bad sector");
             assertReads(formerLeader, append(formerLeader), 2);

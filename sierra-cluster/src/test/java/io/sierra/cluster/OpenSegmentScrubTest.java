@@ -50,7 +50,6 @@ final class OpenSegmentScrubTest {
                         policy,
                         Duration.ofMillis(5),
                         /* writerThreads= */ 1,
-                        /* subscriptionThreads= */ 1,
                         /* cluster= */ null);
         try (LocalNode node = LocalNode.open(options)) {
             node.maintenance().startScrub(CONTINUOUS);

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ final class PartialReplicationTest {
     private static final int STREAMS = 20;
 
     @TempDir Path directory;
+    @AutoClose final NodeSubscriptions subscriptions = new NodeSubscriptions();
 
     private static String stream(int number) {
         return "order-" + number;
@@ -207,10 +209,12 @@ final class PartialReplicationTest {
                             .orElseThrow();
             LocalNode node = cluster.node(nonReplica);
             TestCluster.await("it knows of all", () -> eventsOf(node) == STREAMS);
-            CollectingSubscriber all = CollectingSubscriber.ofAll(node, /* heartbeatMillis= */ 0);
+            CollectingSubscriber all =
+                    CollectingSubscriber.ofAll(subscriptions.of(node), /* heartbeatMillis= */ 0);
             CollectingSubscriber one = new CollectingSubscriber();
             StreamId streamId = StreamId.of(stream(0));
-            node.subscriptions()
+            subscriptions
+                    .of(node)
                     .open(
                             new Command.SubscribeStreams(
                                     List.of(
@@ -221,7 +225,7 @@ final class PartialReplicationTest {
                                     Long.MAX_VALUE,
                                     SubscriptionOptions.NONE),
                             EventFilter.ALL,
-                            node.subscriptions().clusterGuard(),
+                            subscriptions.of(node).clusterGuard(),
                             one)
                     .start();
             appendToAll(cluster, 1);

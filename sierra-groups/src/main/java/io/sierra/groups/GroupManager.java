@@ -1,6 +1,7 @@
 package io.sierra.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.state.GroupMember;
 import io.sierra.groups.state.PollingGroupMember;
 import io.sierra.groups.state.RejectedPage;
@@ -131,10 +132,11 @@ public final class GroupManager implements AutoCloseable {
      * Resolves the start sequences of a group, by partition id. The group stores them, so LATEST is
      * current even for a client that reads locally. Blocks.
      */
-    public long[] startsOf(SubscribePartitions command) throws GroupException, IOException {
-        int[] latest = node.subscriptions().latestOf(command).toArray();
+    public long[] startsOf(SubscribePartitions command, SubscriptionManager subscriptions)
+            throws GroupException, IOException {
+        int[] latest = subscriptions.latestOf(command).toArray();
         for (int partitionId : latest) {
-            Failure problem = node.subscriptions().problemOf(partitionId);
+            Failure problem = subscriptions.problemOf(partitionId);
             if (problem != null && !(problem instanceof Failure.NoLeader)) {
                 throw new GroupException(problem);
             }
@@ -143,7 +145,7 @@ public final class GroupManager implements AutoCloseable {
         if (failure != null) {
             throw new GroupException(failure);
         }
-        return node.subscriptions().startsOf(command);
+        return subscriptions.startsOf(command);
     }
 
     public Node node() {

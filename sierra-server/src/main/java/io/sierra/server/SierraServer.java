@@ -3,6 +3,7 @@ package io.sierra.server;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.GroupManager;
 import io.sierra.server.access.AccessControl;
 import io.sierra.server.access.AccessControlOptions;
@@ -31,23 +32,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A running SierraDB server, which serves the events of a {@link Node} to clients over the Redis
- * protocol (RESP). It owns the client listener, the consumer groups and the retention tasks.
+ * protocol (RESP). It owns the client listener, the subscriptions, the consumer groups and the
+ * retention tasks.
  */
 public final class SierraServer implements AutoCloseable {
     private final ClientListener listener;
+    private final SubscriptionManager subscriptions;
     private final GroupManager groups;
     private final StreamGroupManager streamGroups;
     private final RetentionManager retention;
 
-    private SierraServer(
-            ClientListener listener,
-            GroupManager groups,
-            StreamGroupManager streamGroups,
-            RetentionManager retention) {
-        this.retention = retention;
-        this.streamGroups = streamGroups;
+    private SierraServer(ClientListener listener, CommandRegistry commands) {
         this.listener = listener;
-        this.groups = groups;
+        this.subscriptions = commands.subscriptions();
+        this.groups = commands.groups();
+        this.streamGroups = commands.streamGroups();
+        this.retention = commands.retention();
     }
 
     /**
@@ -93,8 +93,14 @@ public final class SierraServer implements AutoCloseable {
             throws IOException {
         CommandTable table = CommandTable.load();
         StateMemoryBudget stateBudget = new StateMemoryBudget(options.buffers().memoryBytes());
+        SubscriptionManager subscriptions =
+                SubscriptionManager.start(node, options.reads().subscriptionThreads());
         ServerMetrics metrics =
-                new ServerMetrics(table.names(), options.listener().eventLoops(), stateBudget);
+                new ServerMetrics(
+                        table.names(),
+                        options.listener().eventLoops(),
+                        stateBudget,
+                        subscriptions::count);
         AtomicInteger port = new AtomicInteger();
         ServerFacts facts =
                 ServerFacts.ofStart(
@@ -109,8 +115,6 @@ public final class SierraServer implements AutoCloseable {
                         Duration.ofMillis(options.groups().memberTimeoutMillis()),
                         stateBudget,
                         clock);
-
-        groups.start();
         CommandRegistry commands =
                 new CommandRegistry(
                         table,
@@ -118,28 +122,36 @@ public final class SierraServer implements AutoCloseable {
                         node::keyRule,
                         facts,
                         info,
+                        subscriptions,
                         groups,
                         retention,
                         settings,
                         stateBudget);
-        ClientListener listener =
-                ClientListener.start(
-                        node,
-                        options,
-                        AccessControl.open(
-                                node,
-                                access,
-                                options.requests().readsLocally(),
-                                table,
-                                stateBudget),
-                        metrics,
-                        commands,
-                        tls);
+        ClientListener listener;
+        try {
+            groups.start();
+            listener =
+                    ClientListener.start(
+                            node,
+                            options,
+                            AccessControl.open(
+                                    node,
+                                    access,
+                                    options.requests().readsLocally(),
+                                    table,
+                                    stateBudget),
+                            metrics,
+                            commands,
+                            tls);
+        } catch (IOException | RuntimeException e) {
+            subscriptions.close();
+            throw e;
+        }
         port.set(listener.localAddress().getPort());
         // Without a warm-up, the first INFO would block an event loop for about 200 ms.
         Thread.ofPlatform().daemon().name("sierra-warm-up").start(info::warmUp);
         commands.retention().start();
-        return new SierraServer(listener, groups, commands.streamGroups(), commands.retention());
+        return new SierraServer(listener, commands);
     }
 
     /** Returns the address for TLS clients, or null if TLS is disabled. */
@@ -150,6 +162,10 @@ public final class SierraServer implements AutoCloseable {
     /** Returns the bound client address, whose port is never 0. */
     public InetSocketAddress localAddress() {
         return listener.localAddress();
+    }
+
+    public SubscriptionManager subscriptions() {
+        return subscriptions;
     }
 
     /** Returns the manager of the {@code XREADGROUP} consumer groups. */
@@ -181,5 +197,6 @@ public final class SierraServer implements AutoCloseable {
         retention.close();
         streamGroups.close();
         groups.close();
+        subscriptions.close();
     }
 }

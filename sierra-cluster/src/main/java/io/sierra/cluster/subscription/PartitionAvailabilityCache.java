@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.List;
@@ -15,10 +16,7 @@ import org.jspecify.annotations.Nullable;
  * check each of them for each event. The answer {@code false} only means that the consumer must
  * check for itself, so no failure is ever reported from this cache. Thread-safe.
  */
-public final class PartitionAvailabilityCache {
-    /** The version of a node that has a failure, or cannot tell. Nothing is cached meanwhile. */
-    public static final long NO_VERSION = -1;
-
+final class PartitionAvailabilityCache {
     /** A consumer of this many partitions checks them more cheaply than this class checks all. */
     static final int FEW_PARTITIONS = 16;
 
@@ -44,8 +42,8 @@ public final class PartitionAvailabilityCache {
     /**
      * Creates the cache.
      *
-     * @param versions returns {@link #NO_VERSION}, or a number that changes with any partition's
-     *     leader and replicas
+     * @param versions see {@link CommitPublisher#availabilityVersion}; nothing is cached without a
+     *     version
      */
     PartitionAvailabilityCache(
             int partitionCount,
@@ -81,8 +79,8 @@ public final class PartitionAvailabilityCache {
     }
 
     private @Nullable Summary summaryFor(int count) {
-        long version = count <= FEW_PARTITIONS ? NO_VERSION : versions.getAsLong();
-        if (version == NO_VERSION) {
+        long version = count <= FEW_PARTITIONS ? CommitPublisher.NO_VERSION : versions.getAsLong();
+        if (version == CommitPublisher.NO_VERSION) {
             return null;
         }
         LeaderConnectivity leaders = connectivity.get();

@@ -1,7 +1,6 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,34 +19,31 @@ final class StoreCommitNotifier extends CoalescingTask {
     private final EventReader reader;
     private final IntFunction<@Nullable Failure> offlineReason;
     private final PartitionAvailabilityCache availability;
+    private final WatchListener listener;
     private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
 
     /** The sum of all watermarks at the last notification. */
     private long announced;
-
-    @Published private volatile WatchListener listener = WatchListener.NONE;
 
     StoreCommitNotifier(
             int partitionCount,
             EventReader reader,
             IntFunction<@Nullable Failure> offlineReason,
             PartitionAvailabilityCache availability,
+            WatchListener listener,
             Executor executor) {
         super(executor);
         this.partitionCount = partitionCount;
         this.reader = reader;
         this.offlineReason = offlineReason;
         this.availability = availability;
+        this.listener = listener;
     }
 
     /** Adds a watcher, which must not block, and must read the log once more after this call. */
     void add(Runnable watcher) {
         watchers.add(watcher);
         listener.onWatchAll();
-    }
-
-    void reportTo(WatchListener newListener) {
-        listener = newListener;
     }
 
     boolean isWatched() {

@@ -1,5 +1,8 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.Node;
+import io.sierra.cluster.commit.CommitListener;
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
@@ -33,9 +36,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import java.util.function.IntFunction;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Creates and tracks all subscriptions and long polls of a node, limits their number, and owns the
  * threads that read events for them.
  */
-public final class SubscriptionManager implements AutoCloseable {
+public final class SubscriptionManager implements CommitListener, AutoCloseable {
     private static final long WATCH_RENEWAL_SECONDS = 5;
 
     /**
@@ -55,8 +55,7 @@ public final class SubscriptionManager implements AutoCloseable {
     private final Partitioning partitioning;
     private final int[] allPartitionIds;
     private final EventReader reader;
-    private final IntFunction<@Nullable Failure> offlineReason;
-    private final Supplier<LeaderConnectivity> connectivity;
+    private final CommitPublisher publisher;
     private final PartitionAvailabilityCache availability;
     private final ThreadPoolExecutor threads;
 
@@ -83,35 +82,41 @@ public final class SubscriptionManager implements AutoCloseable {
     private final StalenessGuard clusterGuard;
 
     /**
-     * Creates the subscription service of a node.
+     * Starts serving the consumers of a node. Close the manager before the node.
      *
-     * @param offlineReason returns why a partition, which may not exist, can receive no events, or
-     *     null; returns {@link Failure.PartitionLoading} until {@link #onLoaded}
-     * @param connectivity not called before this constructor returns
-     * @param availabilityVersion see {@link PartitionAvailabilityCache}
-     * @param readBarrier see {@code Node.readBarrier}
      * @param threadCount threads that read the log for subscriptions, at least 1
      */
-    public SubscriptionManager(
+    public static SubscriptionManager start(Node node, int threadCount) {
+        SubscriptionManager manager =
+                new SubscriptionManager(
+                        node.partitioning(),
+                        node.reader(),
+                        node.commits(),
+                        node::readBarrier,
+                        threadCount);
+        node.commits().addListener(manager);
+        manager.scheduleWatchRenewal();
+        return manager;
+    }
+
+    /** Creates a manager that does not listen to {@code publisher} yet. */
+    SubscriptionManager(
             Partitioning partitioning,
             EventReader reader,
-            IntFunction<@Nullable Failure> offlineReason,
-            Supplier<LeaderConnectivity> connectivity,
-            LongSupplier availabilityVersion,
+            CommitPublisher publisher,
             Function<int[], CompletableFuture<@Nullable Failure>> readBarrier,
             int threadCount) {
         this.partitioning = partitioning;
         this.allPartitionIds = IntStream.range(0, partitioning.partitionCount()).toArray();
         this.reader = reader;
-        this.offlineReason = offlineReason;
-        this.connectivity = connectivity;
+        this.publisher = publisher;
         this.availability =
                 new PartitionAvailabilityCache(
                         partitioning.partitionCount(),
                         reader,
-                        id -> offlineReason.apply(id) == null,
-                        connectivity,
-                        availabilityVersion,
+                        id -> publisher.offlineReason(id) == null,
+                        publisher::connectivity,
+                        publisher::availabilityVersion,
                         owner::nanoTime);
         this.clusterGuard = new ClusterStalenessGuard(owner, readBarrier);
         this.threads =
@@ -131,6 +136,7 @@ public final class SubscriptionManager implements AutoCloseable {
                         reader,
                         owner::offlineReason,
                         availability::areOnline,
+                        publisher.watchListener(),
                         threads,
                         remoteReadThreads);
         this.commits =
@@ -139,6 +145,7 @@ public final class SubscriptionManager implements AutoCloseable {
                         reader,
                         owner::offlineReason,
                         availability,
+                        publisher.watchListener(),
                         threads);
     }
 
@@ -155,10 +162,11 @@ public final class SubscriptionManager implements AutoCloseable {
         return Thread.ofPlatform().daemon().name(prefix, 0).factory();
     }
 
-    /** Reports the partitions for which consumers wait. Call once, before the first consumer. */
-    public void reportWatchersTo(WatchListener listener) {
-        tails.reportTo(listener);
-        commits.reportTo(listener);
+    private void scheduleWatchRenewal() {
+        WatchListener listener = publisher.watchListener();
+        if (listener == WatchListener.NONE) {
+            return;
+        }
         var _ =
                 timer.scheduleWithFixedDelay(
                         () -> listener.renew(id -> commits.isWatched() || tails.isWatched(id)),
@@ -172,13 +180,13 @@ public final class SubscriptionManager implements AutoCloseable {
         return clusterGuard;
     }
 
-    /** Signals that a bucket has new visible events or has failed. Cheap; for the bucket thread. */
+    @Override
     public void onBatch(int bucketId) {
         tails.onBatch(bucketId);
         commits.onBatch();
     }
 
-    /** Signals that a bucket has finished loading, successfully or not. Cheap and thread-safe. */
+    @Override
     public void onLoaded(int bucketId) {
         onBatch(bucketId);
         open.keySet().forEach(Subscription::resume);
@@ -204,7 +212,8 @@ public final class SubscriptionManager implements AutoCloseable {
             if (!partitioning.hasPartition(partitionId)) {
                 return new Failure.NoSuchPartition(partitionId, partitioning.partitionCount());
             }
-            if (offlineReason.apply(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+            if (publisher.offlineReason(partitionId)
+                    instanceof Failure.PartitionUnreachable unknown) {
                 return unknown; // without its end, the partition would look empty
             }
         }
@@ -221,9 +230,9 @@ public final class SubscriptionManager implements AutoCloseable {
 
     /** Returns why this node currently receives no events of a partition, or null if it does. */
     public @Nullable Failure problemOf(int partitionId) {
-        Failure failure = offlineReason.apply(partitionId);
+        Failure failure = publisher.offlineReason(partitionId);
         boolean isHeard =
-                connectivity.get().firstUnheard(new int[] {partitionId})
+                publisher.connectivity().firstUnheard(new int[] {partitionId})
                         == LeaderConnectivity.COMPLETE;
         return failure != null || isHeard ? failure : new Failure.NoLeader(partitionId);
     }
@@ -403,10 +412,11 @@ public final class SubscriptionManager implements AutoCloseable {
     /** Ends all subscriptions without notifying their subscribers, and stops the threads. */
     @Override
     public void close() {
+        publisher.removeListener(this);
         open.keySet().forEach(Subscription::end);
         timer.shutdownNow();
         threads.shutdown();
-        remoteReadThreads.shutdown();
+        remoteReadThreads.shutdownNow(); // an unreachable node must not delay the shutdown
         archiveThreads.shutdown();
         try {
             // The files are closed next, so no read may still be in flight.
@@ -495,7 +505,7 @@ public final class SubscriptionManager implements AutoCloseable {
 
         @Override
         public LeaderConnectivity connectivity() {
-            return connectivity.get();
+            return publisher.connectivity();
         }
 
         @Override
@@ -505,13 +515,13 @@ public final class SubscriptionManager implements AutoCloseable {
 
         @Override
         public @Nullable Failure offlineReason(int partitionId) {
-            Failure failure = offlineReason.apply(partitionId);
+            Failure failure = publisher.offlineReason(partitionId);
             return failure instanceof Failure.PartitionLoading ? null : failure;
         }
 
         @Override
         public boolean isLoading(int partitionId) {
-            return offlineReason.apply(partitionId) instanceof Failure.PartitionLoading;
+            return publisher.offlineReason(partitionId) instanceof Failure.PartitionLoading;
         }
 
         @Override

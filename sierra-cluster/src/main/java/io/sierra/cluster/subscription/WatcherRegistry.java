@@ -2,7 +2,6 @@ package io.sierra.cluster.subscription;
 
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The registry of the watchers that wait for events of partitions and streams. Thread-safe. */
 final class WatcherRegistry {
-    @Published private volatile WatchListener listener = WatchListener.NONE;
+    private final WatchListener listener;
     private final Partitioning partitioning;
     private final List<BucketCommitNotifier> buckets = new ArrayList<>();
     private final List<PartitionEventNotifier> partitions = new ArrayList<>();
@@ -28,9 +27,11 @@ final class WatcherRegistry {
             EventReader reader,
             IntFunction<@Nullable Failure> offlineReason,
             IntPredicate areOnline,
+            WatchListener listener,
             Executor executor,
             Executor blockingExecutor) {
         this.partitioning = partitioning;
+        this.listener = listener;
         long[] announced = new long[partitioning.partitionCount()];
         BucketCommitNotifier.Partitions shared =
                 new BucketCommitNotifier.Partitions(
@@ -41,10 +42,6 @@ final class WatcherRegistry {
         for (int id = 0; id < partitioning.partitionCount(); id++) {
             partitions.add(new PartitionEventNotifier(id, reader, blockingExecutor));
         }
-    }
-
-    void reportTo(WatchListener newListener) {
-        listener = newListener;
     }
 
     /** Handles a committed batch or the failure of a bucket. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.Poll;
@@ -78,9 +79,7 @@ final class LongPollTest {
                 new SubscriptionManager(
                         node.partitioning(),
                         node.reader(),
-                        _ -> serviceProblem(),
-                        () -> LeaderConnectivity.ALONE,
-                        () -> PartitionAvailabilityCache.NO_VERSION,
+                        new CommitPublisher(_ -> serviceProblem()),
                         node::readBarrier,
                         2);
     }
@@ -293,9 +292,7 @@ final class LongPollTest {
                 new SubscriptionManager(
                         node.partitioning(),
                         oneByOne(node.reader()),
-                        _ -> serviceProblem(),
-                        () -> LeaderConnectivity.ALONE,
-                        () -> PartitionAvailabilityCache.NO_VERSION,
+                        new CommitPublisher(_ -> serviceProblem()),
                         node::readBarrier,
                         2);
 
@@ -417,6 +414,7 @@ final class LongPollTest {
     @Test
     void noWakeUpIsLost() throws Exception {
         int events = 1500;
+        node.commits().addListener(subscriptions);
         Semaphore wanted = new Semaphore(0);
         Thread writer =
                 Thread.ofPlatform()
@@ -435,13 +433,13 @@ final class LongPollTest {
                             : new ReadPartitions(List.of(partition(from)), 1, 0);
             wanted.release();
             LockSupport.parkNanos(version % 100 * 10_000L);
-            node.subscriptions().open(poll, StalenessGuard.NONE, found).start();
+            subscriptions.open(poll, StalenessGuard.NONE, found).start();
             assertThat(found.next()).isEqualTo("0:user-123@" + version + " end");
         }
         writer.join();
-        await(() -> node.subscriptions().sourceCount() == 0);
-        assertThat(node.subscriptions().waitingPolls()).isZero();
-        assertThat(node.subscriptions().isWatched(PARTITION)).isFalse();
+        await(() -> subscriptions.sourceCount() == 0);
+        assertThat(subscriptions.waitingPolls()).isZero();
+        assertThat(subscriptions.isWatched(PARTITION)).isFalse();
     }
 
     private LongPoll start(Poll command) {

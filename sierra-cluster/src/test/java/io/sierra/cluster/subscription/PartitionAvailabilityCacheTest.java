@@ -1,8 +1,8 @@
 package io.sierra.cluster.subscription;
 
+import static io.sierra.cluster.commit.CommitPublisher.NO_VERSION;
 import static io.sierra.cluster.subscription.PartitionAvailabilityCache.FEW_PARTITIONS;
 import static io.sierra.cluster.subscription.PartitionAvailabilityCache.MAX_AGE_NANOS;
-import static io.sierra.cluster.subscription.PartitionAvailabilityCache.NO_VERSION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;

@@ -2,6 +2,7 @@ package io.sierra.cluster.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.SubscribeStreams;
@@ -112,9 +113,7 @@ final class SubscriptionFairnessTest {
                 new SubscriptionManager(
                         new Partitioning(4, 1),
                         log,
-                        _ -> null,
-                        () -> LeaderConnectivity.ALONE,
-                        () -> PartitionAvailabilityCache.NO_VERSION,
+                        new CommitPublisher(_ -> null),
                         StalenessGuard.NONE::readBarrier,
                         1)) {
             start(subscriptions, IntStream.range(0, MANY).mapToObj(i -> "s" + i).toList());

@@ -39,7 +39,14 @@ final class SubscriptionTest {
     private final Partitioning partitioning = new Partitioning(3, 1);
     private final SteppingExecutor executor = new SteppingExecutor();
     private final WatcherRegistry tails =
-            new WatcherRegistry(partitioning, log, _ -> null, _ -> false, executor, executor);
+            new WatcherRegistry(
+                    partitioning,
+                    log,
+                    _ -> null,
+                    _ -> false,
+                    WatchListener.NONE,
+                    executor,
+                    executor);
     private final RecordingSubscriber recorder = new RecordingSubscriber();
     private final FakeOwner owner = new FakeOwner();
     private final List<CompletableFuture<@Nullable Failure>> barriers = new ArrayList<>();

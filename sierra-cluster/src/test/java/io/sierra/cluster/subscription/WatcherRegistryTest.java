@@ -44,6 +44,7 @@ final class WatcherRegistryTest {
                     log,
                     _ -> offlineReason.get(),
                     _ -> false,
+                    WatchListener.NONE,
                     executor,
                     executor);
 
@@ -204,7 +205,13 @@ final class WatcherRegistryTest {
         try (ExecutorService threads = Executors.newFixedThreadPool(1)) {
             WatcherRegistry live =
                     new WatcherRegistry(
-                            new Partitioning(2, 1), log, _ -> null, _ -> false, threads, threads);
+                            new Partitioning(2, 1),
+                            log,
+                            _ -> null,
+                            _ -> false,
+                            WatchListener.NONE,
+                            threads,
+                            threads);
             Thread appender =
                     Thread.ofPlatform()
                             .start(() -> {

@@ -77,21 +77,25 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     /** Creates a member. {@code command} has its filter, and the start of a new group. */
     protected AbstractGroupMember(
-            String groupName, GroupManager groups, SubscribePartitions command) {
-        this(groupName, groups, command, filterOf(command.options()));
+            String groupName,
+            GroupManager groups,
+            SubscriptionManager subscriptions,
+            SubscribePartitions command) {
+        this(groupName, groups, subscriptions, command, filterOf(command.options()));
     }
 
     /** Creates a member with a filter that {@code command} cannot express. */
     protected AbstractGroupMember(
             String groupName,
             GroupManager groups,
+            SubscriptionManager subscriptions,
             SubscribePartitions command,
             GroupFilter filter) {
         this.groupName = groupName;
         this.groups = groups;
         this.clock = groups.clock();
         this.tracker = new InFlightTracker(clock);
-        this.subscriptions = groups.node().subscriptions();
+        this.subscriptions = subscriptions;
         this.command = command;
         this.filter = filter;
         this.unreadable = new UnreadablePartitionTracker(groupName, clock.nanoTime());
@@ -177,7 +181,7 @@ public abstract class AbstractGroupMember implements GroupMember {
 
     /** Returns a new group's start positions. Blocks. */
     protected long[] firstPositions() throws GroupException, IOException {
-        return groups.startsOf(command);
+        return groups.startsOf(command, subscriptions);
     }
 
     // ---- Called by the group

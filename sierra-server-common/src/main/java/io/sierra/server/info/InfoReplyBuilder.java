@@ -27,7 +27,7 @@ public final class InfoReplyBuilder {
     public InfoReplyBuilder(ServerFacts facts, ServerMetrics metrics, Node node) {
 
         RuntimeInfoSections runtime = new RuntimeInfoSections(facts);
-        TrafficInfoSections traffic = new TrafficInfoSections(facts, metrics, node);
+        TrafficInfoSections traffic = new TrafficInfoSections(facts, metrics);
         streams = new StreamCountCache(node.partitioning(), node.reader());
         store = new StoreInfoSections(facts, node, streams);
         cluster = new ClusterInfoSection(node);

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
@@ -24,6 +25,7 @@ public final class ServerMetrics {
     private final List<String> commandNames;
     private final List<EventLoopMetrics> loops;
     private final StateMemoryBudget stateBudget;
+    private final IntSupplier subscriptions;
     private final FeedConsumerRegistry pollers;
     private final AtomicInteger connected = new AtomicInteger();
     private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
@@ -36,7 +38,12 @@ public final class ServerMetrics {
     private long commandsAtLastTick;
 
     /** Creates the counters. Commands are identified by their index in the lower-case name list. */
-    public ServerMetrics(List<String> commandNames, int loopCount, StateMemoryBudget stateBudget) {
+    public ServerMetrics(
+            List<String> commandNames,
+            int loopCount,
+            StateMemoryBudget stateBudget,
+            IntSupplier subscriptions) {
+        this.subscriptions = subscriptions;
         this.stateBudget = stateBudget;
         this.pollers = new FeedConsumerRegistry(stateBudget);
         this.commandNames = List.copyOf(commandNames);
@@ -54,6 +61,11 @@ public final class ServerMetrics {
     /** Returns the {@code EFEED} consumers that have a name. */
     public FeedConsumerRegistry pollers() {
         return pollers;
+    }
+
+    /** Returns the number of active subscriptions. */
+    public int subscriptions() {
+        return subscriptions.getAsInt();
     }
 
     public EventLoopMetrics loop(int index) {

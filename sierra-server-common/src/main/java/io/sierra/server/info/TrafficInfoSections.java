@@ -1,6 +1,5 @@
 package io.sierra.server.info;
 
-import io.sierra.cluster.Node;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
@@ -10,19 +9,17 @@ final class TrafficInfoSections {
 
     private final ServerFacts facts;
     private final ServerMetrics metrics;
-    private final Node node;
 
-    TrafficInfoSections(ServerFacts facts, ServerMetrics metrics, Node node) {
+    TrafficInfoSections(ServerFacts facts, ServerMetrics metrics) {
         this.facts = facts;
         this.metrics = metrics;
-        this.node = node;
     }
 
     void clients(InfoWriter out) {
         out.field("connected_clients", metrics.connected());
         out.field("maxclients", facts.maxConnections());
         out.field("blocked_clients", metrics.blocked());
-        out.field("subscriptions", node.subscriptions().count());
+        out.field("subscriptions", metrics.subscriptions());
     }
 
     void memory(InfoWriter out) {

@@ -25,7 +25,10 @@ final class ClusterInfoSectionTest {
             new InfoReplyBuilder(
                     ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                     new ServerMetrics(
-                            List.of("ping"), 1, new StateMemoryBudget(/* memoryBytes= */ 0)),
+                            List.of("ping"),
+                            1,
+                            new StateMemoryBudget(/* memoryBytes= */ 0),
+                            /* subscriptions= */ () -> 0),
                     node);
 
     @AfterEach

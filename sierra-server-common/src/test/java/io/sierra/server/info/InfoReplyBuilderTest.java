@@ -12,7 +12,10 @@ class InfoReplyBuilderTest {
     private final FakeNode node = new FakeNode();
     private final ServerMetrics metrics =
             new ServerMetrics(
-                    List.of("ping", "eappend"), 2, new StateMemoryBudget(/* memoryBytes= */ 0));
+                    List.of("ping", "eappend"),
+                    2,
+                    new StateMemoryBudget(/* memoryBytes= */ 0),
+                    /* subscriptions= */ () -> 0);
     private final InfoReplyBuilder report =
             new InfoReplyBuilder(
                     ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),

@@ -1,6 +1,7 @@
 package io.sierra.server.testing;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.routing.ReadIndexCallback;
@@ -10,8 +11,7 @@ import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.subscription.LeaderConnectivity;
-import io.sierra.cluster.subscription.PartitionAvailabilityCache;
-import io.sierra.cluster.subscription.SubscriptionManager;
+import io.sierra.cluster.subscription.WatchListener;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
@@ -54,7 +54,7 @@ public final class FakeNode implements Node {
     private final List<BlockingQueue<AppendRequest>> mailboxes;
     private final List<Thread> bucketThreads;
     private final FakeReader reader;
-    private final SubscriptionManager subscriptions;
+    private final CommitPublisher commits;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
     private volatile ReplicaCopyProgress.Reading copyReading = ReplicaCopyProgress.Reading.IDLE;
     private volatile @Nullable CloneProgress cloneProgress;
@@ -118,15 +118,12 @@ public final class FakeNode implements Node {
                         .mapToObj(FakePartition::new)
                         .toList();
         this.reader = new FakeReader(partitioning, partitions, readGate);
-        this.subscriptions =
-                new SubscriptionManager(
-                        partitioning,
-                        reader,
+        this.commits =
+                new CommitPublisher(
                         this::failureOf,
+                        () -> CommitPublisher.NO_VERSION,
                         () -> connectivity,
-                        () -> PartitionAvailabilityCache.NO_VERSION,
-                        this::readBarrier,
-                        2);
+                        WatchListener.NONE);
         this.mailboxes = new ArrayList<>();
         for (int bucket = 0; bucket < partitioning.bucketCount(); bucket++) {
             mailboxes.add(new LinkedBlockingQueue<>());
@@ -244,7 +241,7 @@ public final class FakeNode implements Node {
     /** Makes reads of and subscriptions to a partition fail with the given failure. */
     public void failPartition(int partitionId, Failure failure) {
         failedPartitions.put(partitionId, failure);
-        subscriptions.onBatch(partitioning.bucketOf(partitionId));
+        commits.publishBatch(partitioning.bucketOf(partitionId));
     }
 
     @Override
@@ -275,8 +272,8 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public SubscriptionManager subscriptions() {
-        return subscriptions;
+    public CommitPublisher commits() {
+        return commits;
     }
 
     @Override
@@ -337,7 +334,6 @@ public final class FakeNode implements Node {
         appendGate.open();
         readGate.open();
         bucketThreads.forEach(Thread::interrupt);
-        subscriptions.close();
     }
 
     private int partitionOf(AppendRequest request) {
@@ -372,7 +368,7 @@ public final class FakeNode implements Node {
         }
         sinks.forEach(AppendSink::flush);
         for (AppendRequest request : batch) {
-            subscriptions.onBatch(partitioning.bucketOf(partitionOf(request)));
+            commits.publishBatch(partitioning.bucketOf(partitionOf(request)));
         }
     }
 }

@@ -78,7 +78,7 @@ final class MetricsEndpoint {
     private MetricSnapshots collect() {
         MetricFamilyBuilder families = new MetricFamilyBuilder();
         ClientListenerStatus status = frontEnd.get();
-        TrafficMetrics.addTo(families, status, node);
+        TrafficMetrics.addTo(families, status);
         StoreMetrics.addTo(families, node, events);
         DeadlineMetrics.addTo(families, node);
         RestoreMetrics.addTo(families, node.restoreState());

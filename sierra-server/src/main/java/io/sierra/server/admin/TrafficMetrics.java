@@ -1,6 +1,5 @@
 package io.sierra.server.admin;
 
-import io.sierra.cluster.Node;
 import io.sierra.server.connection.ClientListenerStatus;
 import io.sierra.server.info.CommandCallStatistics;
 import io.sierra.server.info.ServerFacts;
@@ -14,7 +13,7 @@ import java.util.function.Function;
 final class TrafficMetrics {
     private TrafficMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, ClientListenerStatus frontEnd, Node node) {
+    static void addTo(MetricFamilyBuilder out, ClientListenerStatus frontEnd) {
         ServerMetrics metrics = frontEnd.metrics();
         out.info(
                 "build",
@@ -23,7 +22,7 @@ final class TrafficMetrics {
                 ServerFacts.productVersion());
         connections(out, frontEnd, metrics);
         commands(out, metrics);
-        subscriptions(out, metrics, node);
+        subscriptions(out, metrics);
     }
 
     private static void connections(
@@ -121,8 +120,8 @@ final class TrafficMetrics {
                 metrics.readCacheMisses());
     }
 
-    private static void subscriptions(MetricFamilyBuilder out, ServerMetrics metrics, Node node) {
-        out.gauge("subscriptions", "Number of active subscriptions.", node.subscriptions().count());
+    private static void subscriptions(MetricFamilyBuilder out, ServerMetrics metrics) {
+        out.gauge("subscriptions", "Number of active subscriptions.", metrics.subscriptions());
         out.gauge(
                 "polls_waiting",
                 "Number of connections that are blocked in EREAD, EPREAD, EFEED, XREAD or"

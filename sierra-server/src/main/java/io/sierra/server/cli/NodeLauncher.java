@@ -341,7 +341,6 @@ final class NodeLauncher implements ServerLauncher {
                 settings.sync().policy(),
                 Duration.ofMillis(settings.sync().intervalMillis()),
                 settings.threads().write(),
-                settings.threads().subscribe(),
                 /* cluster= */ null);
     }
 
@@ -438,6 +437,7 @@ final class NodeLauncher implements ServerLauncher {
                         memoryBytes),
                 new FrontEndOptions.ReadLimits(
                         settings.threads().read(),
+                        settings.threads().subscribe(),
                         FrontEndOptions.ReadLimits.DEFAULT_QUEUE_LENGTH,
                         (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_DIVISOR),
                         limits.maxBlockMillis()),

@@ -2,6 +2,7 @@ package io.sierra.server.commands;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
@@ -92,6 +93,10 @@ public final class CommandDispatcher implements RequestHandler {
         return frontEnd.node();
     }
 
+    public SubscriptionManager subscriptions() {
+        return commands.subscriptions();
+    }
+
     public ClientConnection connection() {
         return connection;
     }
@@ -104,7 +109,7 @@ public final class CommandDispatcher implements RequestHandler {
     public StalenessGuard stalenessGuard() {
         return node().seesLatest() || session().readsLocally()
                 ? StalenessGuard.NONE
-                : node().subscriptions().clusterGuard();
+                : subscriptions().clusterGuard();
     }
 
     /** Returns the client's user and permissions. */

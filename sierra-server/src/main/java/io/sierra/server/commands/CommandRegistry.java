@@ -1,5 +1,6 @@
 package io.sierra.server.commands;
 
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.GroupManager;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
@@ -49,6 +50,7 @@ public final class CommandRegistry implements RequestHandler.Factory {
     private final ServerFacts facts;
     private final ConfigGetValues settings;
     private final InfoReplyBuilder info;
+    private final SubscriptionManager subscriptions;
     private final GroupManager groups;
     private final StreamGroupManager streamGroups;
     private final RetentionManager retention;
@@ -68,6 +70,7 @@ public final class CommandRegistry implements RequestHandler.Factory {
             Supplier<PartitionKeyRule> keyRule,
             ServerFacts facts,
             InfoReplyBuilder info,
+            SubscriptionManager subscriptions,
             GroupManager groups,
             RetentionOptions retentionOptions,
             ConfigGetValues settings,
@@ -81,10 +84,12 @@ public final class CommandRegistry implements RequestHandler.Factory {
                         keyRule);
         this.facts = facts;
         this.info = info;
+        this.subscriptions = subscriptions;
         this.groups = groups;
         this.streamGroups =
                 new StreamGroupManager(
                         groups.node(),
+                        subscriptions,
                         options.groups().maxDeliveries(),
                         stateBudget,
                         groups.clock());
@@ -128,6 +133,10 @@ public final class CommandRegistry implements RequestHandler.Factory {
 
     public InfoReplyBuilder info() {
         return info;
+    }
+
+    public SubscriptionManager subscriptions() {
+        return subscriptions;
     }
 
     /** Returns the manager of the {@code EPSUB} consumer groups. */

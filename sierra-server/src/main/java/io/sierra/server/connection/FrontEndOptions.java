@@ -31,6 +31,9 @@ public record FrontEndOptions(
     private static final int DEFAULT_SLOW_LOG_LENGTH = 128;
     private static final int DEFAULT_MEMBER_TIMEOUT_MILLIS = 45_000;
 
+    /** Two threads, so that one blocking disk read does not stall all subscriptions. */
+    private static final int DEFAULT_SUBSCRIPTION_THREADS = 2;
+
     public FrontEndOptions {
         check("event loops", listener.eventLoops, 1, 1024);
         check("max connections", listener.maxConnections, 1, Integer.MAX_VALUE);
@@ -97,11 +100,17 @@ public record FrontEndOptions(
     /**
      * The reader threads, and the size and duration of one read.
      *
+     * @param subscriptionThreads threads that read the log for subscriptions and long polls
      * @param queueLength maximum reads waiting for a reader thread; further reads are rejected
      * @param pageBytes maximum size of a scan page, which always has at least one event
      * @param maxBlockMillis maximum time for which EREAD and EPREAD block
      */
-    public record ReadLimits(int threads, int queueLength, int pageBytes, int maxBlockMillis) {
+    public record ReadLimits(
+            int threads,
+            int subscriptionThreads,
+            int queueLength,
+            int pageBytes,
+            int maxBlockMillis) {
         public static final int DEFAULT_QUEUE_LENGTH = 8192;
     }
 
@@ -126,7 +135,12 @@ public record FrontEndOptions(
                         Set.of(),
                         /* readsLocally= */ false),
                 new BufferLimits(4096, 64L << 20, OUTPUT_HIGH_BYTES, 256L << 20),
-                new ReadLimits(Math.max(2, half), ReadLimits.DEFAULT_QUEUE_LENGTH, 1 << 20, 60_000),
+                new ReadLimits(
+                        Math.max(2, half),
+                        DEFAULT_SUBSCRIPTION_THREADS,
+                        ReadLimits.DEFAULT_QUEUE_LENGTH,
+                        1 << 20,
+                        60_000),
                 new Settings.SlowLog(DEFAULT_SLOWER_THAN_MICROS, DEFAULT_SLOW_LOG_LENGTH),
                 new GroupLimits(DEFAULT_MEMBER_TIMEOUT_MILLIS, /* maxDeliveries= */ 0));
     }

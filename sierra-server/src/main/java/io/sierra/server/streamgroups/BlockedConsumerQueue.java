@@ -1,9 +1,9 @@
 package io.sierra.server.streamgroups;
 
-import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.LongPoll;
 import io.sierra.cluster.subscription.LongPollListener;
 import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * wakes them. Not thread-safe.
  */
 final class BlockedConsumerQueue {
-    private final Node node;
+    private final SubscriptionManager subscriptions;
     private final ConsumerClock clock;
     private final StreamGroupMemoryBudget memory;
     private final Runnable wake;
@@ -39,10 +39,13 @@ final class BlockedConsumerQueue {
 
     /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
     BlockedConsumerQueue(
-            Node node, StreamGroupMemoryBudget memory, Runnable wake, ConsumerClock clock) {
+            SubscriptionManager subscriptions,
+            StreamGroupMemoryBudget memory,
+            Runnable wake,
+            ConsumerClock clock) {
         this.clock = clock;
         this.memory = memory;
-        this.node = node;
+        this.subscriptions = subscriptions;
         this.wake = wake;
     }
 
@@ -140,7 +143,7 @@ final class BlockedConsumerQueue {
                         /* count= */ 1,
                         /* blockMillis= */ 0);
         Failure failure = last == null ? null : last.end.join();
-        failure = failure == null ? node.subscriptions().problemWith(next) : failure;
+        failure = failure == null ? subscriptions.problemWith(next) : failure;
         if (failure != null) {
             fail(ErrorReplies.of(failure));
         } else {
@@ -176,7 +179,7 @@ final class BlockedConsumerQueue {
 
         NewEventListener(Command.ReadStreams next) {
             // Each blocked consumer has passed its own barrier, and watches for a cut-off.
-            poll = node.subscriptions().open(next, StalenessGuard.NONE, this);
+            poll = subscriptions.open(next, StalenessGuard.NONE, this);
             poll.start();
         }
 

@@ -1,6 +1,7 @@
 package io.sierra.server.streamgroups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
@@ -101,6 +102,7 @@ final class GroupCallBatcher {
      */
     GroupCallBatcher(
             Node node,
+            SubscriptionManager subscriptions,
             StreamId id,
             long maxDeliveries,
             long maxPending,
@@ -115,7 +117,8 @@ final class GroupCallBatcher {
         this.id = id;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = maxPending;
-        this.blocked = new BlockedConsumerQueue(node, shared, () -> inbox.add(() -> {}), clock);
+        this.blocked =
+                new BlockedConsumerQueue(subscriptions, shared, () -> inbox.add(() -> {}), clock);
     }
 
     // ---- Any thread

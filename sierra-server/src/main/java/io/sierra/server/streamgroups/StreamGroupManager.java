@@ -1,6 +1,7 @@
 package io.sierra.server.streamgroups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
@@ -46,6 +47,7 @@ public final class StreamGroupManager implements AutoCloseable {
     private static final long BUDGET_BYTES_PER_PENDING = 512;
 
     private final Node node;
+    private final SubscriptionManager subscriptions;
     private final ConsumerClock clock;
     private final long maxDeliveries;
     private final long maxPending;
@@ -71,9 +73,14 @@ public final class StreamGroupManager implements AutoCloseable {
      * @param budget limits the state of the groups, together with other state
      */
     public StreamGroupManager(
-            Node node, long maxDeliveries, StateMemoryBudget budget, ConsumerClock clock) {
+            Node node,
+            SubscriptionManager subscriptions,
+            long maxDeliveries,
+            StateMemoryBudget budget,
+            ConsumerClock clock) {
         this.clock = clock;
         this.node = node;
+        this.subscriptions = subscriptions;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = Math.ceilDiv(budget.limitBytes(), BUDGET_BYTES_PER_PENDING);
         this.memory =
@@ -169,7 +176,8 @@ public final class StreamGroupManager implements AutoCloseable {
 
     private GroupCallBatcher begin(StreamId stream) {
         GroupCallBatcher queue =
-                new GroupCallBatcher(node, stream, maxDeliveries, maxPending, memory, clock);
+                new GroupCallBatcher(
+                        node, subscriptions, stream, maxDeliveries, maxPending, memory, clock);
         threads.execute(() -> run(queue));
         return queue;
     }

@@ -806,7 +806,8 @@ final class ConsoleTest {
                                     new ServerMetrics(
                                             List.of(),
                                             1,
-                                            new StateMemoryBudget(/* memoryBytes= */ 0)),
+                                            new StateMemoryBudget(/* memoryBytes= */ 0),
+                                            /* subscriptions= */ () -> 0),
                                     node)
                             .text(List.of("all"));
         }

@@ -59,7 +59,11 @@ public final class MetricCoverageFixture {
         TlsContext tls =
                 TlsContext.of(new TlsFiles(identity.certificate(), identity.key(), null, null));
         ServerMetrics metrics =
-                new ServerMetrics(List.of("ping"), 1, new StateMemoryBudget(1 << 20));
+                new ServerMetrics(
+                        List.of("ping"),
+                        1,
+                        new StateMemoryBudget(1 << 20),
+                        /* subscriptions= */ () -> 0);
         metrics.loop(0).onFinished(0, 1, /* failed= */ true);
         metrics.onError("ERR x");
         FeedConsumerStatus.Origin origin = new FeedConsumerStatus.Origin(1, "", "default");

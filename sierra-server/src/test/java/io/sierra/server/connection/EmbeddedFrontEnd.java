@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.GroupManager;
 import io.sierra.server.access.AccessControl;
 import io.sierra.server.access.AccessControlOptions;
@@ -33,11 +34,13 @@ public final class EmbeddedFrontEnd {
     public EmbeddedFrontEnd(GroupManager groups, EventLoop eventLoop) throws IOException {
         Node node = groups.node();
         FrontEndOptions options = FrontEndOptions.defaultsAt(new InetSocketAddress(0));
+        SubscriptionManager subscriptions = SubscriptionManager.start(node, /* threadCount= */ 1);
         ServerMetrics metrics =
                 new ServerMetrics(
                         TABLE.names(),
                         /* loopCount= */ 1,
-                        new StateMemoryBudget(/* memoryBytes= */ 0));
+                        new StateMemoryBudget(/* memoryBytes= */ 0),
+                        subscriptions::count);
         ServerFacts facts =
                 ServerFacts.ofStart(
                         () -> 0,
@@ -52,6 +55,7 @@ public final class EmbeddedFrontEnd {
                         node::keyRule,
                         facts,
                         info,
+                        subscriptions,
                         groups,
                         RetentionOptions.DEFAULT,
                         ConfigGetValues.NONE,

@@ -182,7 +182,7 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
     @Timeout(60)
     void blockingPolls_areNotWokenByHiddenEvents() throws Exception {
         alice.send("EPREAD", "BLOCK", "20000", "PARTITIONS", KEY, "$");
-        while (server.node().subscriptions().waitingPolls() == 0) {
+        while (server.subscriptions().waitingPolls() == 0) {
             Thread.sleep(1);
         }
         append("hidden", KEY.replace("550e", "2000"));

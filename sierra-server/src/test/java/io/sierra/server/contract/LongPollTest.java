@@ -269,12 +269,12 @@ class LongPollTest {
         try (TestServer brief = new TestServer();
                 RespClient blocked = brief.connect()) {
             blocked.send("EREAD", "BLOCK", "0", "STREAMS", "a", "$");
-            while (brief.node.subscriptions().waitingPolls() == 0) {
+            while (brief.subscriptions().waitingPolls() == 0) {
                 Thread.sleep(1);
             }
             brief.shutDown();
             assertThat(blocked.readToEnd()).startsWith("-ACTORSTOPPED ").endsWith("\r\n");
-            while (brief.node.subscriptions().waitingPolls() > 0) {
+            while (brief.subscriptions().waitingPolls() > 0) {
                 Thread.sleep(1);
             }
         }

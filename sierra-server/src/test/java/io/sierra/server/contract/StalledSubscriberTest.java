@@ -60,7 +60,7 @@ class StalledSubscriberTest {
             assertThat(usedDirect() - directBefore).isLessThan(DIRECT_LIMIT_BYTES);
             assertThat(usedHeap() - heapBefore).isLessThan(HEAP_LIMIT_BYTES);
             // No stalled subscriber was disconnected.
-            assertThat(server.node().subscriptions().count()).isEqualTo(STALLED_SUBSCRIBERS);
+            assertThat(server.subscriptions().count()).isEqualTo(STALLED_SUBSCRIBERS);
             assertThat(stalled.getFirst().readFrame()).startsWith("+");
             assertThat(stalled.getFirst().readFrame()).startsWith(">3\r\n+subscribe");
             for (int i = 0; i < 10_000; i++) {

@@ -806,7 +806,7 @@ final class StreamConsumerGroupTest {
                 StreamConsumerClient one = new StreamConsumerClient(own.connect())) {
             one.call("XGROUP CREATE jobs g 0 MKSTREAM");
             one.send("XREADGROUP GROUP g a BLOCK 0 STREAMS jobs >");
-            RealCluster.await("the wait", () -> own.node().subscriptions().waitingPolls() == 1);
+            RealCluster.await("the wait", () -> own.subscriptions().waitingPolls() == 1);
 
             own.shutDown();
 

@@ -303,7 +303,7 @@ class SubscriptionsTest {
         while (!other.call("EACK", id, "0").equals(NOT_FOUND)) {
             PollingSupport.pause();
         }
-        assertThat(server.node().subscriptions().count()).isZero();
+        assertThat(server.subscriptions().count()).isZero();
     }
 
     @Test
@@ -362,7 +362,7 @@ class SubscriptionsTest {
         }
         done.set(true);
         appending.join();
-        assertThat(server.node().subscriptions().count()).isZero();
+        assertThat(server.subscriptions().count()).isZero();
     }
 
     @Test
@@ -422,7 +422,7 @@ class SubscriptionsTest {
             assertThat(old.call("EPSUB", "*")).startsWith("-NOPROTO ");
             assertThat(old.call("PING")).isEqualTo(PONG);
         }
-        assertThat(server.node().subscriptions().count()).isZero();
+        assertThat(server.subscriptions().count()).isZero();
     }
 
     @ParameterizedTest

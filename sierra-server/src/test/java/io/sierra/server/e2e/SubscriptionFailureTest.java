@@ -156,7 +156,7 @@ class SubscriptionFailureTest {
                         .isEqualTo("OK\n");
             }
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-            while (server.node().subscriptions().count() > 0) {
+            while (server.subscriptions().count() > 0) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
                 PollingSupport.pause();
             }

@@ -50,7 +50,10 @@ final class CommittedEventCounterTest {
                     new InfoReplyBuilder(
                             ServerFacts.ofStart(() -> 9090, /* requiresTls= */ false, 100, "nio"),
                             new ServerMetrics(
-                                    List.of(), 1, new StateMemoryBudget(/* memoryBytes= */ 0)),
+                                    List.of(),
+                                    1,
+                                    new StateMemoryBudget(/* memoryBytes= */ 0),
+                                    /* subscriptions= */ () -> 0),
                             node);
             report.onTick();
             readIndexRequests.forEach(receiver -> receiver.found(1_000_000, null));

@@ -98,7 +98,11 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
         calls.ok("XGROUP CREATE jobs old 0 MKSTREAM");
         try (StreamGroupManager other =
                 new StreamGroupManager(
-                        server.node(), 0, new StateMemoryBudget(64 << 20), ConsumerClock.SYSTEM)) {
+                        server.node(),
+                        server.subscriptions(),
+                        0,
+                        new StateMemoryBudget(64 << 20),
+                        ConsumerClock.SYSTEM)) {
             StreamGroupManager.Question<List<String>> names =
                     stored -> List.copyOf(stored.all().keySet());
             assertThat(other.ask(StreamId.of("jobs"), names)).containsExactly("old");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.GroupManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -43,15 +44,18 @@ final class DeletedGroupListingTest {
             new GroupDeliveryPosition(0, new TrackedEntry(0, 0), GroupDeliveryPosition.UNKNOWN);
 
     private LocalNode node;
+    private SubscriptionManager subscriptions;
     private StreamGroupManager workers;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         StoreOptions store = StoreOptions.defaults().withPartitioning(1, 1);
         node = LocalNode.open(NodeOptions.in(directory).withStore(store));
+        subscriptions = SubscriptionManager.start(node, 1);
         workers =
                 new StreamGroupManager(
                         node,
+                        subscriptions,
                         /* maxDeliveries= */ 0,
                         new StateMemoryBudget(/* memoryBytes= */ 256 << 20),
                         ConsumerClock.SYSTEM);
@@ -60,6 +64,7 @@ final class DeletedGroupListingTest {
     @AfterEach
     void close() {
         workers.close();
+        subscriptions.close();
         node.close();
     }
 

@@ -3,6 +3,7 @@ package io.sierra.server.streamgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
@@ -27,9 +28,11 @@ final class StoredRequestFailureTest {
 
     private final FakeNode node = new FakeNode();
     private final int partitionId = node.partitioning().partitionOf(STREAM.defaultPartitionKey());
+    private final SubscriptionManager subscriptions = SubscriptionManager.start(node, 1);
     private final StreamGroupManager groups =
             new StreamGroupManager(
                     node,
+                    subscriptions,
                     /* maxDeliveries= */ 0,
                     new StateMemoryBudget(1 << 20),
                     ConsumerClock.SYSTEM);
@@ -55,6 +58,7 @@ final class StoredRequestFailureTest {
     @AfterEach
     void close() {
         groups.close();
+        subscriptions.close();
         node.close();
     }
 

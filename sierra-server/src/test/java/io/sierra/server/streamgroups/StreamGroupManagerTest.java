@@ -3,6 +3,7 @@ package io.sierra.server.streamgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
@@ -34,8 +35,10 @@ final class StreamGroupManagerTest {
 
     private final FakeNode node = new FakeNode();
     private final StateMemoryBudget budget = new StateMemoryBudget(32 << 20);
+    private final SubscriptionManager subscriptions = SubscriptionManager.start(node, 1);
     private final StreamGroupManager groups =
-            new StreamGroupManager(node, /* maxDeliveries= */ 0, budget, ConsumerClock.SYSTEM);
+            new StreamGroupManager(
+                    node, subscriptions, /* maxDeliveries= */ 0, budget, ConsumerClock.SYSTEM);
 
     /** A call that stores its request, if it has one. */
     private record Call(@Nullable GroupRequest request, CompletableFuture<String> reply)
@@ -65,6 +68,7 @@ final class StreamGroupManagerTest {
     void close() {
         node.readGate.open();
         groups.close();
+        subscriptions.close();
         node.close();
         assertThat(budget.usedBytes()).as("all memory is released").isZero();
     }

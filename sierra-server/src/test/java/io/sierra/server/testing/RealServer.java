@@ -8,6 +8,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.config.CloneOptions;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
@@ -157,6 +158,10 @@ public final class RealServer implements ServerUnderTest {
 
     public LocalNode node() {
         return node;
+    }
+
+    public SubscriptionManager subscriptions() {
+        return server.subscriptions();
     }
 
     /** Closes the server, but leaves the node running. */

@@ -1,6 +1,7 @@
 package io.sierra.server.testing;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.config.ConfigGetValues;
@@ -56,6 +57,10 @@ public final class TestServer implements ServerUnderTest {
     @Override
     public InetSocketAddress address() {
         return server.localAddress();
+    }
+
+    public SubscriptionManager subscriptions() {
+        return server.subscriptions();
     }
 
     /** Closes the server, but leaves the node running. */
@@ -137,7 +142,11 @@ public final class TestServer implements ServerUnderTest {
                             readsLocally),
                     new FrontEndOptions.BufferLimits(maxInFlight, 64L << 20, 1 << 20, memoryBytes),
                     new FrontEndOptions.ReadLimits(
-                            readerThreads, readerQueueLength, pageBytes, maxBlockMillis),
+                            readerThreads,
+                            /* subscriptionThreads= */ 2,
+                            readerQueueLength,
+                            pageBytes,
+                            maxBlockMillis),
                     defaults.slowLog(),
                     new FrontEndOptions.GroupLimits(memberTimeoutMillis, maxDeliveries));
         }

@@ -3,11 +3,9 @@ package io.sierra.client.test.groups;
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeStatus;
-import io.sierra.cluster.subscription.LeaderConnectivity;
-import io.sierra.cluster.subscription.PartitionAvailabilityCache;
-import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -22,7 +20,7 @@ final class SimulatedNode implements Node {
     private final int maxLatencyMillis;
     private final Supplier<ClusterStatus> cluster;
     private final ReplicaReader reader;
-    private final SubscriptionManager subscriptions;
+    private final CommitPublisher commits = new CommitPublisher(this::failureOf);
     private long replicatedSize;
 
     SimulatedNode(SharedLog log, int maxLatencyMillis, Supplier<ClusterStatus> cluster) {
@@ -30,15 +28,6 @@ final class SimulatedNode implements Node {
         this.maxLatencyMillis = maxLatencyMillis;
         this.cluster = cluster;
         this.reader = new ReplicaReader(log);
-        this.subscriptions =
-                new SubscriptionManager(
-                        log.partitioning,
-                        reader,
-                        this::failureOf,
-                        () -> LeaderConnectivity.ALONE,
-                        () -> PartitionAvailabilityCache.NO_VERSION,
-                        this::readBarrier,
-                        /* threadCount= */ 1);
         Scheduler.process().start(this::replicate);
     }
 
@@ -51,7 +40,7 @@ final class SimulatedNode implements Node {
             for (int id = 0; id < ends.length; id++) {
                 reader.advance(id, ends[id]);
             }
-            subscriptions.onBatch(/* bucketId= */ 0);
+            commits.publishBatch(/* bucketId= */ 0);
         }
     }
 
@@ -109,8 +98,8 @@ final class SimulatedNode implements Node {
     }
 
     @Override
-    public SubscriptionManager subscriptions() {
-        return subscriptions;
+    public CommitPublisher commits() {
+        return commits;
     }
 
     @Override
@@ -124,7 +113,5 @@ final class SimulatedNode implements Node {
     }
 
     @Override
-    public void close() {
-        subscriptions.close();
-    }
+    public void close() {}
 }

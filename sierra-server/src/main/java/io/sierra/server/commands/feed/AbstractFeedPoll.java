@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.MultiPartitionLongPoll;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.LongPollReply;
@@ -34,6 +35,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
 
     final FeedArguments arguments;
     final Node node;
+    final SubscriptionManager subscriptions;
     final ConsumerClock clock;
     final FeedReadCache session;
     final PageLimit limit;
@@ -53,6 +55,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
                 arguments.mayBlock());
         this.arguments = arguments;
         this.node = client.node();
+        this.subscriptions = client.subscriptions();
         this.clock = client.commands().groups().clock();
         this.memory = client.frontEnd().memory();
         this.session = FeedReadCache.of(client);

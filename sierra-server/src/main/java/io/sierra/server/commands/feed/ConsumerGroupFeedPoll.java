@@ -120,7 +120,14 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                     joined.complete(same);
                 } else {
                     PollingMember member =
-                            new PollingMember(arguments, poller, groups, registry, limit, required);
+                            new PollingMember(
+                                    arguments,
+                                    poller,
+                                    groups,
+                                    subscriptions,
+                                    registry,
+                                    limit,
+                                    required);
                     member.join();
                     joined.complete(member);
                 }
@@ -166,8 +173,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
         PartitionReadFailures problems = current.member().readProblems();
-        boolean areAvailable =
-                node.subscriptions().areAllAvailable(assignment.partitionIds().size());
+        boolean areAvailable = subscriptions.areAllAvailable(assignment.partitionIds().size());
         List<Integer> readable = readableOf(assignment, areAvailable, problems, mayWait);
         if (awaitsCatchUp(
                 assignment.partitionIds().stream()
@@ -284,7 +290,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     /** Returns false for a loading or offline partition, which must not stall the others. */
     private boolean canCatchUp(int partitionId) {
-        Failure problem = node.subscriptions().problemOf(partitionId);
+        Failure problem = subscriptions.problemOf(partitionId);
         return !(problem instanceof Failure.PartitionLoading
                 || problem instanceof Failure.PartitionFailed);
     }
@@ -399,7 +405,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         List<Integer> readable = new ArrayList<>();
         Failure lastProblem = null;
         for (int id : assignment.partitionIds()) {
-            Failure offline = areAvailable ? null : node.subscriptions().problemOf(id);
+            Failure offline = areAvailable ? null : subscriptions.problemOf(id);
             Failure problem = offline == null ? problems.recent(id) : offline;
             if (problem == null) {
                 readable.add(id);

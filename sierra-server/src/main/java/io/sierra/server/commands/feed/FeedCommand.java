@@ -40,9 +40,7 @@ final class FeedCommand implements ServerCommand {
                         ? new FeedPoll(arguments, client)
                         : new ConsumerGroupFeedPoll(arguments, client);
         LongPollHandle control =
-                client.node()
-                        .subscriptions()
-                        .open(poll, arguments.mayBlock(), client.stalenessGuard());
+                client.subscriptions().open(poll, arguments.mayBlock(), client.stalenessGuard());
         ClientPoll.of(client).startWithLimit(control, poll, arguments.blockMillis());
     }
 }

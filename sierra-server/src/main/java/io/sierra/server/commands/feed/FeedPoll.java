@@ -102,12 +102,12 @@ final class FeedPoll extends AbstractFeedPoll {
 
     /** Without one partition, the order would be wrong and the consumer would look caught up. */
     private @Nullable Failure findUnavailablePartition() {
-        if (node.subscriptions().areAllAvailable(partitionIds.length)) {
+        if (subscriptions.areAllAvailable(partitionIds.length)) {
             return null;
         }
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
-            problem = isLocal ? node.failureOf(id) : node.subscriptions().problemOf(id);
+            problem = isLocal ? node.failureOf(id) : subscriptions.problemOf(id);
             if (problem == null && !isLocal && !node.knowsLeaderOf(id)) {
                 problem = new Failure.NoLeader(id); // its last commits may be unknown here
             }

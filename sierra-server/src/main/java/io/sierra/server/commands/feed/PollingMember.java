@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.groups.GroupException;
 import io.sierra.groups.GroupManager;
 import io.sierra.groups.delivery.AbstractGroupMember;
@@ -115,12 +116,14 @@ final class PollingMember extends AbstractGroupMember
             FeedArguments arguments,
             Poller poller,
             GroupManager groups,
+            SubscriptionManager subscriptions,
             FeedConsumerRegistry registry,
             PageLimit limit,
             RequiredStreams required) {
         super(
                 Objects.requireNonNull(arguments.member()).group(),
                 groups,
+                subscriptions,
                 arguments.asSubscription(),
                 arguments.groupFilter());
         this.key = Objects.requireNonNull(arguments.member());

@@ -59,9 +59,7 @@ final class ReadGroupCommand extends AbstractStreamGroupCommand {
         }
         int streamCount = words.remaining() / 2;
         Failure tooMany =
-                streamCount > 1
-                        ? client.node().subscriptions().problemWithCount(streamCount)
-                        : null;
+                streamCount > 1 ? client.subscriptions().problemWithCount(streamCount) : null;
         if (tooMany != null) {
             throw new RefusedException(tooMany);
         }

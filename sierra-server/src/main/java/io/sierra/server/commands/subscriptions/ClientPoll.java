@@ -102,7 +102,7 @@ public final class ClientPoll implements ClientCommandState {
                         : List.of();
         return Request.Follow.ofConsumer(
                         streams,
-                        () -> client.node().subscriptions().latestOf(command),
+                        () -> client.subscriptions().latestOf(command),
                         () -> of(client).begin(command, filter, text, fields, skipper))
                 .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
     }
@@ -119,7 +119,7 @@ public final class ClientPoll implements ClientCommandState {
             CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                 command.streams().stream().map(StreamStart::streamId).toList(),
-                () -> client.node().subscriptions().latestOf(command),
+                () -> client.subscriptions().latestOf(command),
                 () -> of(client).beginEntries(command, starts));
     }
 
@@ -143,8 +143,7 @@ public final class ClientPoll implements ClientCommandState {
                 new LongPollTextFilter(text, /* isAfterFilter= */ mayReadHiddenStreams);
         PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false, fields);
         LongPoll opened =
-                client.node()
-                        .subscriptions()
+                client.subscriptions()
                         .open(poll, wanted, search, includesNext, client.stalenessGuard(), reply);
         startWithLimit(opened, reply, command.blockMillis());
     }
@@ -188,8 +187,7 @@ public final class ClientPoll implements ClientCommandState {
                         EventReplyFormat.MAP);
         EventFilter filter = client.access().seen(NOT_ERASED);
         LongPoll opened =
-                client.node()
-                        .subscriptions()
+                client.subscriptions()
                         .open(command, starts, filter, client.stalenessGuard(), reply);
         start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
         reply.whenAnswered(() -> {
@@ -282,7 +280,7 @@ public final class ClientPoll implements ClientCommandState {
 
     private @Nullable Failure problemWith(Poll command) {
         Node node = client.node();
-        Failure problem = node.subscriptions().problemWith(command);
+        Failure problem = client.subscriptions().problemWith(command);
         PrimitiveIterator.OfInt partitionIds = command.partitionsIn(node.partitioning()).iterator();
         while (problem == null && partitionIds.hasNext()) {
             problem = node.failureOf(partitionIds.nextInt());

@@ -109,7 +109,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                 .flatMap(i ->
                         targets.apply(request.bytes(i))
                                         instanceof ResolvedPubSubChannel.Events events
-                                ? client.node().subscriptions().latestOf(events.command())
+                                ? client.subscriptions().latestOf(events.command())
                                 : IntStream.empty());
     }
 
@@ -215,7 +215,7 @@ public final class ClientPubSubSubscriptions implements ClientCommandState {
                 yield null;
             }
             case ResolvedPubSubChannel.Events(var command, var filter, var format) -> {
-                Failure problem = client.node().subscriptions().problemWith(command);
+                Failure problem = client.subscriptions().problemWith(command);
                 if (problem == null) {
                     ClientSubscription subscription =
                             ClientSubscriptionManager.of(client).open(command, filter, format);

@@ -88,7 +88,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     static Request.Follow request(Subscribe command, CommandDispatcher client) {
         return Request.Follow.ofConsumer(
                         streamsOf(command),
-                        () -> client.node().subscriptions().latestOf(command),
+                        () -> client.subscriptions().latestOf(command),
                         () -> of(client).subscribe(command))
                 .resumingAt(() -> ConsumerPosition.of(command, client.node().partitioning()));
     }
@@ -104,7 +104,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     /** Joins a consumer group. The reply is sent once the membership is committed. */
     private void join(String group, SubscribePartitions command) {
         int partitions = client.node().partitioning().partitionCount();
-        requireSubscribable(client.node().subscriptions().problemWithCount(partitions));
+        requireSubscribable(client.subscriptions().problemWithCount(partitions));
         GroupCommandSupport.requirePermissions(client, group, command.options().streamPrefix());
         ClientSubscription subscription =
                 new ClientSubscription(
@@ -114,6 +114,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
                         group,
                         client.session().name(),
                         client.commands().groups(),
+                        client.subscriptions(),
                         client.stalenessGuard(),
                         command,
                         subscription);
@@ -148,7 +149,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
     }
 
     private void subscribe(Subscribe command) {
-        requireSubscribable(client.node().subscriptions().problemWith(command));
+        requireSubscribable(client.subscriptions().problemWith(command));
         requireSubscribable(reserve(bytesOf(command)));
         PushFormat format = PushFormat.of(command.options());
         ClientSubscription opened = open(command, EventFilterFactory.of(command.options()), format);
@@ -174,8 +175,7 @@ public final class ClientSubscriptionManager implements ClientCommandState {
         EventFilter wanted =
                 client.access().seen(EventFilterFactory.withoutPending(command, filter));
         subscription.bind(
-                client.node()
-                        .subscriptions()
+                client.subscriptions()
                         .open(command, wanted, client.stalenessGuard(), subscription));
         add(subscription, bytesOf(command));
         return subscription;

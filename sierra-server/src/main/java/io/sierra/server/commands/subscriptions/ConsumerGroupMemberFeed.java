@@ -6,6 +6,7 @@ import io.sierra.cluster.subscription.StalenessGuard;
 import io.sierra.cluster.subscription.Subscriber;
 import io.sierra.cluster.subscription.Subscription;
 import io.sierra.cluster.subscription.SubscriptionController;
+import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.cluster.subscription.SubscriptionProgress;
 import io.sierra.cluster.subscription.SubscriptionSettings;
 import io.sierra.groups.GroupException;
@@ -81,10 +82,11 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
             String groupName,
             String clientName,
             GroupManager groups,
+            SubscriptionManager subscriptions,
             StalenessGuard guard,
             SubscribePartitions command,
             ClientSubscription subscriber) {
-        super(groupName, groups, command);
+        super(groupName, groups, subscriptions, command);
         this.clientName = clientName;
         this.groups = groups;
         this.command = command;
@@ -113,10 +115,7 @@ final class ConsumerGroupMemberFeed extends AbstractGroupMember implements Subsc
                         command.options().caughtUp(),
                         heartbeatMillis == 0 ? POSITION_INTERVAL_MILLIS : heartbeatMillis,
                         guard);
-        this.subscription =
-                groups.node()
-                        .subscriptions()
-                        .openWithoutPartitions(settings, new TrackingSubscriber());
+        this.subscription = subscriptions.openWithoutPartitions(settings, new TrackingSubscriber());
     }
 
     /** Joins the group, which assigns partitions after {@link #start}. May block. */

@@ -102,7 +102,13 @@ final class GroupCommand implements ServerCommand.NonTransactional {
         SubscribePartitions start = new SubscribeArguments(words).takeStartOfAll();
 
         GroupUpdate update =
-                groups -> groups.set(name, () -> client.commands().groups().startsOf(start));
+                groups ->
+                        groups.set(
+                                name,
+                                () ->
+                                        client.commands()
+                                                .groups()
+                                                .startsOf(start, client.subscriptions()));
         return new Request.Follow(
                 List.of(),
                 () -> {
