@@ -2,6 +2,8 @@ package io.sierra.cluster;
 
 import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
@@ -29,8 +31,6 @@ import io.sierra.cluster.status.NodeErasureStatus;
 import io.sierra.cluster.status.NodeStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
-import io.sierra.cluster.subscription.LeaderConnectivity;
-import io.sierra.cluster.subscription.WatchListener;
 import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.id.PartitionKeyRule;

@@ -1,9 +1,9 @@
 package io.sierra.cluster.health;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.subscription.LeaderConnectivity;
 import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
 import java.util.List;

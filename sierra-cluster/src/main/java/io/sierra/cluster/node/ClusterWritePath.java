@@ -2,6 +2,7 @@ package io.sierra.cluster.node;
 
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.clone.CloneService;
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
 import io.sierra.cluster.consistency.ReadBarriers;
@@ -23,7 +24,6 @@ import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.NodeErasureStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
-import io.sierra.cluster.subscription.LeaderConnectivity;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;

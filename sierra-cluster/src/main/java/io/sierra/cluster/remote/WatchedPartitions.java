@@ -1,6 +1,6 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.subscription.WatchListener;
+import io.sierra.cluster.commit.WatchListener;
 import io.sierra.storage.concurrent.Published;
 import java.util.BitSet;
 import java.util.function.IntPredicate;

@@ -1,6 +1,7 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.protocol.reply.Failure;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

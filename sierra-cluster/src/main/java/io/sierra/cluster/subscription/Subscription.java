@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.subscription.ReadyCursorQueue.Entry;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;

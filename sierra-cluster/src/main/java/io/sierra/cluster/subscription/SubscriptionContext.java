@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
 import java.util.concurrent.Executor;

@@ -3,6 +3,8 @@ package io.sierra.cluster.subscription;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.commit.CommitListener;
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.commit.WatchListener;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;

@@ -2,11 +2,11 @@ package io.sierra.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
-import io.sierra.cluster.subscription.LeaderConnectivity;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.IntStream;

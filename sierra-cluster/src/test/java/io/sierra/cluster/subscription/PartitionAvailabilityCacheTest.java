@@ -5,6 +5,7 @@ import static io.sierra.cluster.subscription.PartitionAvailabilityCache.FEW_PART
 import static io.sierra.cluster.subscription.PartitionAvailabilityCache.MAX_AGE_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.commit.LeaderConnectivity;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

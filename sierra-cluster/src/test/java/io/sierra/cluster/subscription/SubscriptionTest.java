@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.commit.WatchListener;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.PartitionKey;

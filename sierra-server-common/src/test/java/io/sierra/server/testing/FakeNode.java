@@ -2,6 +2,8 @@ package io.sierra.server.testing;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.routing.ReadIndexCallback;
@@ -10,8 +12,6 @@ import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.NodeStatus;
-import io.sierra.cluster.subscription.LeaderConnectivity;
-import io.sierra.cluster.subscription.WatchListener;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;

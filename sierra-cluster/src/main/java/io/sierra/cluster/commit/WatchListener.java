@@ -1,4 +1,4 @@
-package io.sierra.cluster.subscription;
+package io.sierra.cluster.commit;
 
 import java.util.function.IntPredicate;
 
