@@ -553,7 +553,7 @@ public final class LocalNode implements Node {
             if (known != null) {
                 known.onOffline(partitionId, reader.watermark(partitionId));
             }
-            subscriptions.onBatch(partitioning().bucketOf(partitionId));
+            commits.publishBatch(partitioning().bucketOf(partitionId));
         }
 
         @Override
