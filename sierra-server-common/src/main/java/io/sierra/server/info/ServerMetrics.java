@@ -1,6 +1,5 @@
 package io.sierra.server.info;
 
-import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.storage.concurrent.Published;
 import java.util.LinkedHashMap;
@@ -26,7 +25,6 @@ public final class ServerMetrics {
     private final List<EventLoopMetrics> loops;
     private final StateMemoryBudget stateBudget;
     private final IntSupplier subscriptions;
-    private final FeedConsumerRegistry pollers;
     private final AtomicInteger connected = new AtomicInteger();
     private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
     private final LongAdder accepted = new LongAdder();
@@ -45,7 +43,6 @@ public final class ServerMetrics {
             IntSupplier subscriptions) {
         this.subscriptions = subscriptions;
         this.stateBudget = stateBudget;
-        this.pollers = new FeedConsumerRegistry(stateBudget);
         this.commandNames = List.copyOf(commandNames);
         this.loops =
                 Stream.generate(() -> new EventLoopMetrics(commandNames.size()))
@@ -56,11 +53,6 @@ public final class ServerMetrics {
     /** Returns the budget for state that outlives connections. */
     public StateMemoryBudget stateBudget() {
         return stateBudget;
-    }
-
-    /** Returns the {@code EFEED} consumers that have a name. */
-    public FeedConsumerRegistry pollers() {
-        return pollers;
     }
 
     /** Returns the number of active subscriptions. */
@@ -127,12 +119,11 @@ public final class ServerMetrics {
         return patterns;
     }
 
-    /** Updates the commands per second, and expires pollers. Called by one thread every second. */
+    /** Updates the commands per second. Called by one thread every second. */
     public void onSecond() {
         long now = commands();
         commandsPerSecond = now - commandsAtLastTick;
         commandsAtLastTick = now;
-        pollers.expire(System.nanoTime());
     }
 
     /** Resets the per-command and per-error counters, for {@code CONFIG RESETSTAT}. */

@@ -1,10 +1,7 @@
 package io.sierra.server.state;
 
-import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreamKind.Reader;
-import io.sierra.storage.read.DeadlineStreamContentKind;
 
 /**
  * Recognizes the internal streams in which the server stores the consumer group state and the
@@ -17,12 +14,5 @@ public final class InternalStateStreams {
     /** Returns true if the first {@code lengthBytes} of an id or pattern name such streams. */
     public static boolean hasPrefix(byte[] utf8, int lengthBytes) {
         return Reader.SUBSCRIPTION.omits(SystemStreamKind.of(utf8, lengthBytes));
-    }
-
-    /** Returns a filter that matches the records, for use by one thread at a time. */
-    public static EventFilter newFilter() {
-        byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
-        return event ->
-                Reader.SUBSCRIPTION.omits(DeadlineStreamContentKind.kindOf(event, streamId));
     }
 }

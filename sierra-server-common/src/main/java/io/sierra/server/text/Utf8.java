@@ -15,6 +15,11 @@ public final class Utf8 {
 
     private Utf8() {}
 
+    /** Returns the length of a text in UTF-8, without encoding it. */
+    public static int lengthOf(String text) {
+        return ByteBufUtil.utf8Bytes(text);
+    }
+
     public static boolean isValid(byte[] bytes) {
         return isValid(bytes, bytes.length);
     }

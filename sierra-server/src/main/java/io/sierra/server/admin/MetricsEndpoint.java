@@ -83,8 +83,7 @@ final class MetricsEndpoint {
         DeadlineMetrics.addTo(families, node);
         RestoreMetrics.addTo(families, node.restoreState());
         PartitionGroupMetrics.addTo(families, groups, node);
-        FeedConsumerMetrics.addTo(
-                families, status.metrics().pollers(), node, groups.clock().nanoTime());
+        FeedConsumerMetrics.addTo(families, status.pollers(), node, groups.clock().nanoTime());
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {

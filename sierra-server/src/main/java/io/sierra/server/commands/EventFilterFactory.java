@@ -4,8 +4,10 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreamKind.Reader;
 import io.sierra.server.state.InternalStateStreams;
 import io.sierra.server.text.GlobPattern;
+import io.sierra.storage.read.DeadlineStreamContentKind;
 import io.sierra.storage.read.EventNameFilter;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.selection.IndexQuery;
@@ -42,6 +44,13 @@ public final class EventFilterFactory {
         return new StreamGlobFilter(streamIds);
     }
 
+    /** Returns a filter that matches {@link InternalStateStreams}, for one thread at a time. */
+    public static EventFilter ofInternalState() {
+        byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
+        return event ->
+                Reader.SUBSCRIPTION.omits(DeadlineStreamContentKind.kindOf(event, streamId));
+    }
+
     /**
      * Excludes the {@code $pending-} streams of consumer groups and the {@code $deadline-} streams
      * from a subscription's filter, unless it selects them explicitly.
@@ -55,7 +64,7 @@ public final class EventFilterFactory {
                 || InternalStateStreams.hasPrefix(prefix, prefix.length)) {
             return filter;
         }
-        EventFilter pending = InternalStateStreams.newFilter();
+        EventFilter pending = ofInternalState();
         return filter.and(event -> !pending.matches(event));
     }
 

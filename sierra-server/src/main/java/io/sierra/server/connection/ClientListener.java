@@ -90,6 +90,7 @@ public final class ClientListener implements AutoCloseable {
                         .scheduleAtFixedRate(
                                 () -> {
                                     frontEnd.metrics().onSecond();
+                                    frontEnd.pollers().expire(System.nanoTime());
                                     frontEnd.commands().onSecond();
                                     permissions.onSecond();
                                 },
@@ -137,6 +138,7 @@ public final class ClientListener implements AutoCloseable {
     public ClientListenerStatus status() {
         return new ClientListenerStatus(
                 frontEnd.metrics(),
+                frontEnd.pollers(),
                 frontEnd.options().listener().maxConnections(),
                 frontEnd.readers().queued(),
                 frontEnd.memory().heldBytes(),

@@ -1,5 +1,6 @@
 package io.sierra.server.connection;
 
+import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.tls.TlsContext;
 import org.jspecify.annotations.Nullable;
@@ -7,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot of the resources that client connections use, for monitoring.
  *
+ * @param pollers the {@code EFEED} consumers that have a name
  * @param queuedReads the number of reads waiting for a reader thread
  * @param heldBytes memory used by partial requests, unsent replies, in-flight appends and server
  *     state
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClientListenerStatus(
         ServerMetrics metrics,
+        FeedConsumerRegistry pollers,
         int maxConnections,
         int queuedReads,
         long heldBytes,

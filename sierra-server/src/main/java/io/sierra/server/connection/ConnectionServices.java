@@ -3,6 +3,7 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBufAllocator;
 import io.sierra.cluster.Node;
 import io.sierra.server.access.AccessControl;
+import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.info.SlowLog;
 import java.time.Clock;
@@ -19,6 +20,7 @@ public record ConnectionServices(
         Node node,
         AccessControl access,
         ServerMetrics metrics,
+        FeedConsumerRegistry pollers,
         RequestHandler.Factory commands,
         MemoryBudget memory,
         ReaderPool readers,
@@ -40,6 +42,7 @@ public record ConnectionServices(
                 node,
                 access,
                 metrics,
+                new FeedConsumerRegistry(metrics.stateBudget()),
                 commands,
                 memory,
                 new ReaderPool(node, options, allocator, memory),

@@ -1,6 +1,6 @@
 package io.sierra.server.streamgroups;
 
-import io.netty.buffer.ByteBufUtil;
+import io.sierra.server.text.Utf8;
 
 /**
  * Estimates the heap that consumer groups, consumers and pending entries use. Each estimate
@@ -39,6 +39,6 @@ final class GroupHeapEstimator {
     }
 
     private static long ofName(String name) {
-        return NAME_COPIES * ByteBufUtil.utf8Bytes(name);
+        return NAME_COPIES * Utf8.lengthOf(name);
     }
 }

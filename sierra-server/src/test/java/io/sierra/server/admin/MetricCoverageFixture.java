@@ -19,6 +19,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.connection.ClientListenerStatus;
+import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.state.StateMemoryBudget;
@@ -67,8 +68,8 @@ public final class MetricCoverageFixture {
         metrics.loop(0).onFinished(0, 1, /* failed= */ true);
         metrics.onError("ERR x");
         FeedConsumerStatus.Origin origin = new FeedConsumerStatus.Origin(1, "", "default");
-        metrics.pollers()
-                .named()
+        FeedConsumerRegistry pollers = new FeedConsumerRegistry(metrics.stateBudget());
+        pollers.named()
                 .update(
                         new FeedConsumerStatus(
                                 "p",
@@ -79,7 +80,7 @@ public final class MetricCoverageFixture {
                                 0,
                                 /* isPolling= */ true,
                                 0));
-        ClientListenerStatus frontEnd = new ClientListenerStatus(metrics, 1, 0, 0, 1, tls);
+        ClientListenerStatus frontEnd = new ClientListenerStatus(metrics, pollers, 1, 0, 0, 1, tls);
         try (FakeNode member = new FakeNode();
                 LocalNode real = LocalNode.open(NodeOptions.in(directory.resolve("store")))) {
             ClusterStatusFixture cluster = new ClusterStatusFixture();

@@ -3,6 +3,7 @@ package io.sierra.server.streamgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.TestCluster;
 import io.sierra.cluster.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -15,7 +16,6 @@ import io.sierra.server.streamgroups.GroupRequest.AddConsumer;
 import io.sierra.server.streamgroups.GroupRequest.Create;
 import io.sierra.server.streamgroups.GroupRequest.Take;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.RealCluster;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -128,7 +128,7 @@ final class StreamGroupManagerTest {
     void otherState_evictsIdleGroups() throws InterruptedException {
         var _ = submitToEach(0, 10, CREATE);
 
-        RealCluster.await("they are evicted", () -> budget.tryReserve(budget.limitBytes()));
+        TestCluster.await("they are evicted", () -> budget.tryReserve(budget.limitBytes()));
 
         budget.release(budget.limitBytes());
     }
@@ -150,7 +150,7 @@ final class StreamGroupManagerTest {
         assertThat(submit(JOBS, new AddConsumer("g", "a")).join()).containsIgnoringCase("disk");
 
         long bytes = GroupHeapEstimator.STREAM_BYTES + GroupHeapEstimator.ofGroup("g");
-        RealCluster.await("the reservation ends", () -> budget.usedBytes() == bytes);
+        TestCluster.await("the reservation ends", () -> budget.usedBytes() == bytes);
         node.refuseAppendsWith(null);
         assertThat(submit(JOBS, new AddConsumer("g", "a")).join()).isEqualTo("OK");
         assertThat(groups.destroyAll(JOBS)).isTrue();
@@ -168,11 +168,11 @@ final class StreamGroupManagerTest {
                         new DeliveryLimit(1, 1),
                         GroupRequest.NONE,
                         /* needsNoAck= */ false);
-        RealCluster.await(
+        TestCluster.await(
                 "all are idle", () -> groups.findEmpty(streams, take).cardinality() == 1000);
         node.readGate.close();
 
-        RealCluster.await(
+        TestCluster.await(
                 "all are empty", () -> groups.findEmpty(streams, take).cardinality() == 1000);
 
         assertThat(node.readGate.waiting()).isZero();

@@ -65,7 +65,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             GroupCommandSupport.requirePermissions(client, key.group(), prefix.getBytes(UTF_8));
         }
         this.groups = client.commands().groups();
-        this.registry = client.frontEnd().metrics().pollers();
+        this.registry = client.frontEnd().pollers();
         this.origin = originOf(client.connection());
         this.barrier = new FeedBarrier(client.stalenessGuard(), clock);
         this.wanted =

@@ -54,7 +54,7 @@ final class FeedPoll extends AbstractFeedPoll {
         this.account = client.access().account();
         this.view = currentView(); // before the filter, which may already reflect a change
         this.filter = arguments.withErasures(client.access().seen(arguments.filter()), client);
-        this.pollers = client.frontEnd().metrics().pollers().named();
+        this.pollers = client.frontEnd().pollers().named();
         this.origin = arguments.name() == null ? null : originOf(client.connection());
 
         this.prepared = session.takePrepared(view);

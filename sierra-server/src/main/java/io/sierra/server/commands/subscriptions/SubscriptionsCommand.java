@@ -158,7 +158,6 @@ final class SubscriptionsCommand extends EventLoopCommand {
         long now = client.commands().groups().clock().nanoTime();
         boolean isLagKnown = KnownPartitionEndsCheck.areKnown(client.node());
         client.frontEnd()
-                .metrics()
                 .pollers()
                 .statuses(now)
                 .forEachOrdered(poller ->

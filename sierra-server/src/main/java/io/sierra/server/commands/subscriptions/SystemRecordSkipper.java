@@ -5,6 +5,7 @@ import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.state.InternalStateStreams;
 import io.sierra.storage.read.EventView;
 import java.util.List;
@@ -59,7 +60,7 @@ final class SystemRecordSkipper {
     }
 
     private final class HidingFilter implements EventFilter {
-        private final EventFilter hidden = InternalStateStreams.newFilter();
+        private final EventFilter hidden = EventFilterFactory.ofInternalState();
         private final EventFilter wanted;
 
         /** The partition of {@link #run}. */
