@@ -39,7 +39,7 @@
     <module>sierra-backup</module>
     <module>sierra-cluster</module>
     <module>sierra-server-common</module>
-    <module>sierra-groups</module>
+    <module>sierra-consumers</module>
     <module>sierra-tools</module>
     <module>sierra-server</module>
     <module>sierra-client-test</module>
@@ -185,7 +185,7 @@
       </dependency>
       <dependency>
         <groupId>io.sierra</groupId>
-        <artifactId>sierra-groups</artifactId>
+        <artifactId>sierra-consumers</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -39,7 +39,7 @@ check_system_tests() { # prefix of the names, profiles
     ! grep -rqs '^@ReadsManual' "$module/src/test" || readers+=("$module")
     case ${module#sierra-} in
       protocol | storage | backup | cluster) engine+=("$module") ;;
-      server-common | groups | tools | server) server+=("$module") ;;
+      server-common | consumers | tools | server) server+=("$module") ;;
       system-tests) ;;
       *) libraries+=("$module") ;;
     esac

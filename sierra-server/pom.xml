@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.sierra</groupId>
-      <artifactId>sierra-groups</artifactId>
+      <artifactId>sierra-consumers</artifactId>
     </dependency>
     <dependency>
       <!-- The subcommands. Applications that depend on this module may use their released classes. -->

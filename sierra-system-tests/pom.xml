@@ -184,7 +184,7 @@
         </dependency>
         <dependency>
           <groupId>io.sierra</groupId>
-          <artifactId>sierra-groups</artifactId>
+          <artifactId>sierra-consumers</artifactId>
           <scope>runtime</scope>
         </dependency>
         <dependency>

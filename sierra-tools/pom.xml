@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.sierra</groupId>
-      <artifactId>sierra-groups</artifactId>
+      <artifactId>sierra-consumers</artifactId>
     </dependency>
     <dependency>
       <!-- The commands that talk to a running server. -->

@@ -24,7 +24,7 @@ class ModularApplicationTest {
                 requires sierra.cluster;
                 requires sierra.server;
                 requires sierra.server.common;
-                requires sierra.groups;
+                requires sierra.consumers;
                 requires sierra.tools;
             }
             """;

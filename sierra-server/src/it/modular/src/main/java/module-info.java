@@ -1,6 +1,6 @@
 module com.example.modular {
     requires sierra.cluster;
-    requires sierra.groups;
+    requires sierra.consumers;
     requires sierra.server;
     requires sierra.server.common;
     requires sierra.tools;

@@ -28,7 +28,7 @@ final class SourceRulesTest {
     void noPackageIsSplitBetweenModules() throws IOException {
         Map<Path, String> owners = new HashMap<>();
         for (String name :
-                "protocol client storage backup cluster server-common groups tools server"
+                "protocol client storage backup cluster server-common consumers tools server"
                         .split(" ", -1)) {
             String module = "sierra-" + name;
             Path root = Path.of("..", module, "src/main/java");

@@ -1,6 +1,6 @@
 package io.sierra.server.access;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.EventId;

@@ -2,8 +2,8 @@ package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.sierra.cluster.Node;
-import io.sierra.server.consumers.ConsumerLagCalculator;
-import io.sierra.server.consumers.FeedConsumerRegistry;
+import io.sierra.consumers.monitoring.ConsumerLagCalculator;
+import io.sierra.consumers.monitoring.FeedConsumerRegistry;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import java.util.Arrays;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
-import io.sierra.server.streamgroups.GroupStatus;
+import io.sierra.consumers.streamgroups.GroupStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,11 +1,11 @@
 package io.sierra.server.cli;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.streamgroups.StreamGroupLister;
 import io.sierra.server.SierraServer;
 import io.sierra.server.admin.AdminListener;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.config.Settings;
-import io.sierra.server.streamgroups.StreamGroupLister;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

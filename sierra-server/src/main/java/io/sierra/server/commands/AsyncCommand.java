@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.EventLoopCompletion;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

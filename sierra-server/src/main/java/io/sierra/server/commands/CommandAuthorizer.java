@@ -4,8 +4,8 @@ import io.sierra.server.access.AccessControl;
 import io.sierra.server.access.Account;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.ClientPermissions;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 

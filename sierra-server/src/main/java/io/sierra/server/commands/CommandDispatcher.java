@@ -1,8 +1,8 @@
 package io.sierra.server.commands;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.subscription.StalenessGuard;
-import io.sierra.cluster.subscription.SubscriptionManager;
+import io.sierra.consumers.subscription.StalenessGuard;
+import io.sierra.consumers.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
@@ -16,11 +16,11 @@ import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.ConnectionServices;
 import io.sierra.server.connection.ConsumerPosition;
 import io.sierra.server.connection.PendingAppend;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.connection.RequestHandler;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.List;

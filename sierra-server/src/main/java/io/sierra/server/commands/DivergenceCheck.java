@@ -1,7 +1,7 @@
 package io.sierra.server.commands;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ConsumerPosition;

@@ -2,9 +2,9 @@ package io.sierra.server.commands;
 
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.ConsumerPosition;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
 import java.util.List;

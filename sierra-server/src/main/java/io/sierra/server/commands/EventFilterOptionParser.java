@@ -1,6 +1,6 @@
 package io.sierra.server.commands;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.id.StreamId;
 import java.util.ArrayList;
 import java.util.List;

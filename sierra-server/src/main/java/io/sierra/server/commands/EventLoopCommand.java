@@ -1,9 +1,9 @@
 package io.sierra.server.commands;
 
 import io.sierra.protocol.id.TextExcerpt;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import java.util.List;
 
 /**

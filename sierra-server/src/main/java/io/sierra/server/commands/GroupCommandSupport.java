@@ -2,15 +2,15 @@ package io.sierra.server.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.groups.GroupException;
-import io.sierra.groups.GroupManager;
-import io.sierra.groups.state.Rejection;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.GroupManager;
+import io.sierra.consumers.groups.state.Rejection;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ReadExceptionMapper;
+import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

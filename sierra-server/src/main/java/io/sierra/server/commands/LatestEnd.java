@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 
 /** Finds the watermark up to which a current read of one partition goes. */
 public final class LatestEnd {

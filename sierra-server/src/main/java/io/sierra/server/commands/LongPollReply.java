@@ -1,10 +1,10 @@
 package io.sierra.server.commands;
 
+import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.server.connection.AsyncEncodedReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.CommandDescriptor;
 import io.sierra.server.connection.CompletionQueue;
-import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.resp.RespWriter;
 

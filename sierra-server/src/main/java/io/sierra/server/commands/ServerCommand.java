@@ -21,7 +21,7 @@ public interface ServerCommand {
      * Parses the arguments into a request. Must have no side effects, because the request may be
      * deferred, or be parsed only for its {@link Request#streams}.
      *
-     * @throws io.sierra.server.connection.RefusedException if the arguments are invalid
+     * @throws io.sierra.server.resp.RefusedException if the arguments are invalid
      */
     Request parse(ArgumentCursor words, CommandDispatcher client);
 

@@ -1,6 +1,6 @@
 package io.sierra.server.connection;
 
-import io.sierra.server.consumers.FeedConsumerRegistry;
+import io.sierra.consumers.monitoring.FeedConsumerRegistry;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.tls.TlsContext;
 import org.jspecify.annotations.Nullable;

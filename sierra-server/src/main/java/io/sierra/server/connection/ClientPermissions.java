@@ -1,6 +1,6 @@
 package io.sierra.server.connection;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.event.NewEvent;
@@ -16,6 +16,7 @@ import io.sierra.server.access.AuthorizedEventReader;
 import io.sierra.server.access.User;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.state.UserAccountStream;
 import io.sierra.storage.concurrent.OwnedBy;

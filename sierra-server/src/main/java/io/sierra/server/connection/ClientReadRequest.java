@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.EventId;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.BatchReadPrefetcher;
 import io.sierra.storage.read.EventReader;

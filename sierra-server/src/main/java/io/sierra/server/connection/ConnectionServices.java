@@ -2,8 +2,8 @@ package io.sierra.server.connection;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.sierra.cluster.Node;
+import io.sierra.consumers.monitoring.FeedConsumerRegistry;
 import io.sierra.server.access.AccessControl;
-import io.sierra.server.consumers.FeedConsumerRegistry;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.info.SlowLog;
 import java.time.Clock;

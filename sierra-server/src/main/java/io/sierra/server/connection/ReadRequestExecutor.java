@@ -8,6 +8,7 @@ import io.sierra.server.access.AuthorizedEventReader;
 import io.sierra.server.access.User;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadExceptionMapper;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.BatchReadPrefetcher;

@@ -6,7 +6,7 @@ import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.state.FailedStream;
+import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;

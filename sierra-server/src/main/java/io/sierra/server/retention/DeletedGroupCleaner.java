@@ -3,12 +3,12 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.CheckpointStreams;
+import io.sierra.consumers.groups.CheckpointStreams;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StreamListCursor;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;

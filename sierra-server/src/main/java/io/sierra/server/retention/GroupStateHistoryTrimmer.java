@@ -1,7 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.CheckpointStreams;
+import io.sierra.consumers.groups.CheckpointStreams;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StreamListCursor;

@@ -1,9 +1,9 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.GroupException;
-import io.sierra.groups.ParkedStreamFinder;
-import io.sierra.groups.ParkedStreamFinder.Place;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.ParkedStreamFinder;
+import io.sierra.consumers.groups.ParkedStreamFinder.Place;
 import io.sierra.protocol.event.RejectionReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.FirstEventReader;

@@ -1,12 +1,12 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.ConsumerClock;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.age.ClockJumpDetector;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.concurrent.PeriodicTask;

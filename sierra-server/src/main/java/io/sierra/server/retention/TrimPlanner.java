@@ -1,9 +1,9 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.GroupException;
-import io.sierra.groups.ParkedStreamFinder;
-import io.sierra.server.streamgroups.StreamGroupManager;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.ParkedStreamFinder;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.FirstEventReader;

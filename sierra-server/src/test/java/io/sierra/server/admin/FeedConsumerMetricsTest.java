@@ -2,8 +2,8 @@ package io.sierra.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.consumers.FeedConsumerRegistry;
-import io.sierra.server.consumers.FeedConsumerStatus;
+import io.sierra.consumers.monitoring.FeedConsumerRegistry;
+import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.FakeNode;
 import org.junit.jupiter.api.Test;

@@ -34,7 +34,7 @@ class DocumentationLinksTest {
                     "sierra-bench/src",
                     "sierra-cluster/src",
                     "sierra-dist/src",
-                    "sierra-groups/src",
+                    "sierra-consumers/src",
                     "sierra-kafka-connect/src",
                     "sierra-protocol/src",
                     "sierra-server/src",

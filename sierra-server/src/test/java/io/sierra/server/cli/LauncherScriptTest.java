@@ -247,7 +247,7 @@ final class LauncherScriptTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"sierra-server.jar", "lib/sierra-groups.jar"})
+    @ValueSource(strings = {"sierra-server.jar", "lib/sierra-consumers.jar"})
     void cdsArchiveOlderThanAJar_isDiscarded(String name) throws Exception {
         build();
         Files.writeString(archive(), "classes");

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.server.commands.push.ChannelName;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

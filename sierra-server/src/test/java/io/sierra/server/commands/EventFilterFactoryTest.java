@@ -3,7 +3,7 @@ package io.sierra.server.commands;
 import static io.sierra.server.commands.push.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.commands.push.EventFixture;
 import io.sierra.server.text.GlobPattern;

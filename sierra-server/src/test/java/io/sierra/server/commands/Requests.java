@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.sierra.protocol.id.PartitionKeyRule;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.spec.CommandTable;
 import java.util.Arrays;
 import java.util.Objects;

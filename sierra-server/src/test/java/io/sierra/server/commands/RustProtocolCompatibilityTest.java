@@ -3,9 +3,9 @@ package io.sierra.server.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ProtocolException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RequestDecoder;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.spec.CommandSpec;

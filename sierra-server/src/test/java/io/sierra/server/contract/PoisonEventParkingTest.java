@@ -155,7 +155,7 @@ class PoisonEventParkingTest {
 
     @Test
     void poisonEvent_parksItsStreamAcrossRestarts_andIsRedeliveredInOrder() throws Exception {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.groups");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.consumers.groups");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);

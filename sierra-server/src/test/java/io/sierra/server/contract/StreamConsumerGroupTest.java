@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.sierra.consumers.streamgroups.GroupStatus;
+import io.sierra.consumers.streamgroups.GroupTrimLimits;
+import io.sierra.consumers.streamgroups.StreamGroup;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.streamgroups.GroupStatus;
-import io.sierra.server.streamgroups.GroupTrimLimits;
-import io.sierra.server.streamgroups.StreamGroup;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
@@ -259,7 +259,7 @@ final class StreamConsumerGroupTest {
         Logger logger =
                 (Logger)
                         LoggerFactory.getLogger(
-                                "io.sierra.server.streamgroups.LoadedConsumerGroups");
+                                "io.sierra.consumers.streamgroups.LoadedConsumerGroups");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
@@ -521,7 +521,7 @@ final class StreamConsumerGroupTest {
         Logger logger =
                 (Logger)
                         LoggerFactory.getLogger(
-                                "io.sierra.server.streamgroups.DeduplicatedRequeueWarning");
+                                "io.sierra.consumers.streamgroups.DeduplicatedRequeueWarning");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);

@@ -4,8 +4,8 @@ import static io.sierra.server.contract.StreamConsumerClient.idOf;
 import static io.sierra.server.contract.StreamConsumerClient.idsIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.streamgroups.GroupStatus;
-import io.sierra.server.streamgroups.StreamGroupLister;
+import io.sierra.consumers.streamgroups.GroupStatus;
+import io.sierra.consumers.streamgroups.StreamGroupLister;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;

@@ -40,7 +40,7 @@ final class ErrorsPageTest {
     void everyCodeOfTheServerIsListed() throws IOException {
         Set<String> codes = new TreeSet<>();
         for (Path file :
-                ModuleSources.of("sierra-server-common", "sierra-groups", "sierra-server")) {
+                ModuleSources.of("sierra-server-common", "sierra-consumers", "sierra-server")) {
             if (canReply(file)) {
                 FIRST_WORD
                         .matcher(Files.readString(file))

@@ -35,7 +35,7 @@ class SubscriptionFailureTest {
     @Test
     void corruptSegment_isReportedAfterThePrecedingEvents() throws Exception {
         int partitionId = StreamId.of("s").defaultPartitionKey().hash() % PARTITIONS;
-        ((Logger) LoggerFactory.getLogger("io.sierra.cluster.subscription.Subscription"))
+        ((Logger) LoggerFactory.getLogger("io.sierra.consumers.subscription.Subscription"))
                 .setLevel(Level.OFF);
 
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);

@@ -3,10 +3,10 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;

@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.groups.ParkedStreamFinder;
+import io.sierra.consumers.groups.ParkedStreamFinder;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.sierra.server.testing;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.subscription.SubscriptionManager;
+import io.sierra.consumers.subscription.SubscriptionManager;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.config.ConfigGetValues;

@@ -7,9 +7,9 @@ import static io.sierra.protocol.consumer.ProcessorStateKeys.REWOUND;
 import static io.sierra.protocol.consumer.ProcessorStateKeys.SELECTIONS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.groups.GroupStateCodec;
-import io.sierra.groups.state.ConsumerGroup;
-import io.sierra.groups.state.GroupFilter;
+import io.sierra.consumers.groups.GroupStateCodec;
+import io.sierra.consumers.groups.state.ConsumerGroup;
+import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.protocol.consumer.ProcessorStateKeys;
 import io.sierra.storage.read.CheckpointStreamNaming;
 import java.io.IOException;

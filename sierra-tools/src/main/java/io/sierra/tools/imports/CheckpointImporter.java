@@ -3,7 +3,7 @@ package io.sierra.tools.imports;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.groups.GroupStateCodec;
+import io.sierra.consumers.groups.GroupStateCodec;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreamWriteGuard;
 import io.sierra.server.text.ControlCharacters;

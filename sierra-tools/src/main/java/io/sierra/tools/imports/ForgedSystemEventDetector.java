@@ -1,6 +1,6 @@
 package io.sierra.tools.imports;
 
-import io.sierra.groups.GroupStateCodec;
+import io.sierra.consumers.groups.GroupStateCodec;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;

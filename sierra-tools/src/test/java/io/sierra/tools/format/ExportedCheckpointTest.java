@@ -3,7 +3,7 @@ package io.sierra.tools.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.groups.GroupStateCodec;
+import io.sierra.consumers.groups.GroupStateCodec;
 import io.sierra.tools.format.ExportedCheckpoint.GroupCheckpoint;
 import java.io.IOException;
 import java.util.stream.IntStream;

@@ -1,6 +1,6 @@
 package io.sierra.client.test.groups;
 
-import io.sierra.groups.GroupManager;
+import io.sierra.consumers.groups.GroupManager;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;

@@ -4,7 +4,7 @@ import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedProcess;
 import io.sierra.cluster.status.ClusterStatus;
-import io.sierra.groups.GroupManager;
+import io.sierra.consumers.groups.GroupManager;
 import io.sierra.server.connection.EmbeddedFrontEnd;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;

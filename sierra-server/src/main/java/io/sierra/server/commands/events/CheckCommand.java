@@ -8,8 +8,8 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 import java.util.List;
 
 /**

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import org.jspecify.annotations.Nullable;
 

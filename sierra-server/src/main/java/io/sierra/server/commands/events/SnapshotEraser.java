@@ -7,7 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.LatestEnd;
 import io.sierra.server.commands.events.EventDeletionRequest.Stored;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.meta.HistoryIdFile;

@@ -4,7 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.StreamListCursor;
 import io.sierra.storage.erase.Tombstone;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;

@@ -1,10 +1,11 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.groups.GroupException;
-import io.sierra.groups.GroupManager;
-import io.sierra.groups.LaggingGroupFinder;
-import io.sierra.groups.LaggingGroupFinder.LaggingGroup;
-import io.sierra.groups.LaggingGroupFinder.Uncertainty;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.GroupManager;
+import io.sierra.consumers.groups.LaggingGroupFinder;
+import io.sierra.consumers.groups.LaggingGroupFinder.LaggingGroup;
+import io.sierra.consumers.groups.LaggingGroupFinder.Uncertainty;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.id.StreamId;
@@ -13,9 +14,8 @@ import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.ConsumerClock;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.read.NewTombstone;
 import java.io.IOException;
 import java.time.Duration;

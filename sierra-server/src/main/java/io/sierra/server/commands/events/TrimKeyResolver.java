@@ -6,7 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.TrimArgumentValidator;
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.SnapshotStreamNaming;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.InternalStateStreams;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.VisibleStreamCounter;

@@ -1,10 +1,10 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.groups.delivery.RetryReader.PossibleGap;
+import io.sierra.consumers.groups.delivery.RetryReader.PossibleGap;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.feed.SequenceGapTracker.Range;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;

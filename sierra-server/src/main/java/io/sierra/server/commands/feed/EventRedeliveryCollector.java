@@ -2,9 +2,9 @@ package io.sierra.server.commands.feed;
 
 import static io.sierra.storage.read.EventFieldCopier.streamIdOf;
 
-import io.sierra.groups.delivery.RetryReader;
-import io.sierra.groups.state.RetriedEvent;
-import io.sierra.groups.state.StreamRetryProgress;
+import io.sierra.consumers.groups.delivery.RetryReader;
+import io.sierra.consumers.groups.state.RetriedEvent;
+import io.sierra.consumers.groups.state.StreamRetryProgress;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,12 +2,13 @@ package io.sierra.server.commands.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.groups.delivery.AbstractGroupMember;
-import io.sierra.groups.state.FilterOptions;
-import io.sierra.groups.state.GroupFilter;
-import io.sierra.groups.state.Rejection;
-import io.sierra.groups.state.StreamHoldRequest;
+import io.sierra.consumers.groups.delivery.AbstractGroupMember;
+import io.sierra.consumers.groups.state.FilterOptions;
+import io.sierra.consumers.groups.state.GroupFilter;
+import io.sierra.consumers.groups.state.Rejection;
+import io.sierra.consumers.groups.state.StreamHoldRequest;
+import io.sierra.consumers.monitoring.FeedConsumerRegistry.MemberKey;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.Start;
@@ -21,7 +22,6 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventFilterOptionParser;
 import io.sierra.server.commands.EventFormatOptionParser;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.consumers.FeedConsumerRegistry.MemberKey;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.storage.selection.IndexQuery;
 import java.util.ArrayList;

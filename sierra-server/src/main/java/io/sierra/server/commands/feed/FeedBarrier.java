@@ -1,9 +1,9 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.subscription.ConsumerBarrier;
-import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.consumers.subscription.ConsumerBarrier;
+import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.ConsumerClock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.subscription.LongPollHandle;
+import io.sierra.consumers.subscription.LongPollHandle;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;

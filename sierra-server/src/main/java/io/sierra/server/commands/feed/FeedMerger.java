@@ -1,8 +1,8 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanSkipBudget;

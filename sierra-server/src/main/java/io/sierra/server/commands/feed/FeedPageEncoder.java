@@ -3,7 +3,7 @@ package io.sierra.server.commands.feed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespBuffer;

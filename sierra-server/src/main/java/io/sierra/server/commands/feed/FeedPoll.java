@@ -1,14 +1,14 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.consumers.monitoring.FeedConsumerStatus;
+import io.sierra.consumers.monitoring.NamedFeedConsumers;
+import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Account;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.connection.RefusedException;
-import io.sierra.server.consumers.FeedConsumerStatus;
-import io.sierra.server.consumers.NamedFeedConsumers;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.stream.IntStream;

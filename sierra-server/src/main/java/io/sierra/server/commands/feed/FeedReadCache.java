@@ -1,7 +1,7 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.groups.state.FilterOptions;
-import io.sierra.groups.state.GroupFilter;
+import io.sierra.consumers.groups.state.FilterOptions;
+import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;

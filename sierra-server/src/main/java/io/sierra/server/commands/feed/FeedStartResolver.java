@@ -1,15 +1,15 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.subscription.MultiPartitionLongPoll;
-import io.sierra.cluster.subscription.MultiPartitionLongPoll.Outcome;
+import io.sierra.consumers.subscription.MultiPartitionLongPoll;
+import io.sierra.consumers.subscription.MultiPartitionLongPoll.Outcome;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.DivergenceErrors;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionScan;

@@ -1,11 +1,11 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.groups.delivery.InFlightTracker.Snapshot;
-import io.sierra.groups.delivery.NormalDeliveryFilter;
-import io.sierra.groups.delivery.RetryQuota;
-import io.sierra.groups.delivery.RetryReader;
-import io.sierra.groups.delivery.RetryWindow;
-import io.sierra.groups.state.RetriedEvent;
+import io.sierra.consumers.groups.delivery.InFlightTracker.Snapshot;
+import io.sierra.consumers.groups.delivery.NormalDeliveryFilter;
+import io.sierra.consumers.groups.delivery.RetryQuota;
+import io.sierra.consumers.groups.delivery.RetryReader;
+import io.sierra.consumers.groups.delivery.RetryWindow;
+import io.sierra.consumers.groups.state.RetriedEvent;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.protocol.id.SystemStreamKind.Reader;

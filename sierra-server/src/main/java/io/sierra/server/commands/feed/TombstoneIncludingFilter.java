@@ -4,11 +4,11 @@ import static io.sierra.storage.read.EventFieldCopier.partitionKeyOf;
 import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.EventFilterFactory;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.push;
 
-import io.sierra.cluster.subscription.Positions;
+import io.sierra.consumers.subscription.Positions;
 import io.sierra.server.commands.EventJsonEncoder;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;

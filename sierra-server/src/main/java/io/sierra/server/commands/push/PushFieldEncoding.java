@@ -1,6 +1,6 @@
 package io.sierra.server.commands.push;
 
-import io.sierra.cluster.subscription.Positions;
+import io.sierra.consumers.subscription.Positions;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 

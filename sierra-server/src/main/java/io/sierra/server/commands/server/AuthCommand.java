@@ -4,8 +4,8 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 
 /** {@code AUTH [user] password}: logs the client in. */
 final class AuthCommand extends EventLoopCommand {

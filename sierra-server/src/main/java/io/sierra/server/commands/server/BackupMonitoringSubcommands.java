@@ -1,8 +1,8 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
 import java.io.IOException;

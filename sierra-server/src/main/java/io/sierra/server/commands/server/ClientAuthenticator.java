@@ -7,7 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.AsyncCommand;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.subscriptions.ClientSubscriptionManager;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.state.UserAccountStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

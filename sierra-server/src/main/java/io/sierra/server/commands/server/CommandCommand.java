@@ -4,8 +4,8 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.CommandMetadataReplies;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -5,8 +5,8 @@ import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.protocol.id.NodeProof;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 
 /**
  * {@code EIDENTIFY <challenge>}: returns a {@link NodeProof}, so that a client can check a

@@ -2,9 +2,9 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.info.CommandLatencies;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.HashSet;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 
 /** Rejects Redis Cluster commands such as {@code CLUSTER}, which this server does not support. */
 final class NoClusterCommand extends EventLoopCommand {

@@ -2,8 +2,8 @@ package io.sierra.server.commands.server;
 
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 
 /** {@code SELECT 0}: accepts only database 0. */
 final class SelectCommand extends EventLoopCommand {

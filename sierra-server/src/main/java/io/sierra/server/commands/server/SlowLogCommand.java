@@ -3,9 +3,9 @@ package io.sierra.server.commands.server;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.EventLoopCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.List;
 

@@ -5,8 +5,8 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.streamgroups.InFlightGroupCalls;
 import io.sierra.server.commands.streams.RedisIntegerParser;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 
 /**
  * {@code WAIT <numreplicas> <timeout>}: returns the number of followers that are known to store the

@@ -1,5 +1,9 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.CallBatch;
+import io.sierra.consumers.streamgroups.GroupCall;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -9,12 +13,8 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.RedisIntegerParser;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.streamgroups.CallBatch;
-import io.sierra.server.streamgroups.GroupCall;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.TrackedEntry;
+import io.sierra.server.resp.RefusedException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;

@@ -1,5 +1,11 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.CallBatch;
+import io.sierra.consumers.streamgroups.GroupCall;
+import io.sierra.consumers.streamgroups.GroupRequest;
+import io.sierra.consumers.streamgroups.GroupRequestResult;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
@@ -12,12 +18,6 @@ import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.streamgroups.CallBatch;
-import io.sierra.server.streamgroups.GroupCall;
-import io.sierra.server.streamgroups.GroupRequest;
-import io.sierra.server.streamgroups.GroupRequestResult;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.TrackedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.GroupRequestResult.Delivery;
+import io.sierra.consumers.streamgroups.GroupStreamView;
+import io.sierra.consumers.streamgroups.LoadedConsumerGroups;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.server.resp.RedisEntryReplies;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.GroupRequestResult.Delivery;
-import io.sierra.server.streamgroups.GroupStreamView;
-import io.sierra.server.streamgroups.LoadedConsumerGroups;
-import io.sierra.server.streamgroups.TrackedEntry;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.util.ArrayList;

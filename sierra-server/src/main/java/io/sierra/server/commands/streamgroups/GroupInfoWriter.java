@@ -1,14 +1,14 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.GroupDeliveryPosition;
+import io.sierra.consumers.streamgroups.LoadedConsumerGroups;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.StreamGroup.Consumer;
+import io.sierra.consumers.streamgroups.UnackedEntry;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.GroupDeliveryPosition;
-import io.sierra.server.streamgroups.LoadedConsumerGroups;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.StreamGroup.Consumer;
-import io.sierra.server.streamgroups.UnackedEntry;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.GroupCall;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ClientCommandState;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.streamgroups.GroupCall;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.HashMap;

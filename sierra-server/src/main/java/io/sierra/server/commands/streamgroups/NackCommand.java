@@ -1,18 +1,18 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.CallBatch;
+import io.sierra.consumers.streamgroups.GroupRequest;
+import io.sierra.consumers.streamgroups.GroupRequest.GiveBack;
+import io.sierra.consumers.streamgroups.GroupRequestResult;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.streamgroups.CallBatch;
-import io.sierra.server.streamgroups.GroupRequest;
-import io.sierra.server.streamgroups.GroupRequest.GiveBack;
-import io.sierra.server.streamgroups.GroupRequestResult;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.TrackedEntry;
+import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,16 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.CallBatch;
+import io.sierra.consumers.streamgroups.GroupStreamView;
+import io.sierra.consumers.streamgroups.PendingEntriesList;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.UnackedEntry;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.CallBatch;
-import io.sierra.server.streamgroups.GroupStreamView;
-import io.sierra.server.streamgroups.PendingEntriesList;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.UnackedEntry;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;

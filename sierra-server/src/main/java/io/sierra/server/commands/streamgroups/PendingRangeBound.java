@@ -1,12 +1,12 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.GroupStreamView;
+import io.sierra.consumers.streamgroups.PendingEntriesList;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.EntryIdResolver;
-import io.sierra.server.connection.RefusedException;
-import io.sierra.server.streamgroups.GroupStreamView;
-import io.sierra.server.streamgroups.PendingEntriesList;
-import io.sierra.server.streamgroups.TrackedEntry;
+import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;

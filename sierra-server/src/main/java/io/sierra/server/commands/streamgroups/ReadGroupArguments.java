@@ -1,7 +1,7 @@
 package io.sierra.server.commands.streamgroups;
 
-import io.sierra.server.streamgroups.DeliveryLimit;
-import io.sierra.server.streamgroups.GroupRequest;
+import io.sierra.consumers.streamgroups.DeliveryLimit;
+import io.sierra.consumers.streamgroups.GroupRequest;
 
 /**
  * The parsed arguments of an {@code XREADGROUP} that precede {@code STREAMS}.

@@ -1,14 +1,14 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.GroupRequest;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.commands.streams.RedisIntegerParser;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.streamgroups.GroupRequest;
+import io.sierra.server.resp.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

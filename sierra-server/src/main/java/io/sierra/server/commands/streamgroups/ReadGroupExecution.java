@@ -1,6 +1,8 @@
 package io.sierra.server.commands.streamgroups;
 
-import io.sierra.cluster.subscription.StalenessGuard;
+import io.sierra.consumers.streamgroups.GroupRequest;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
+import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
@@ -11,13 +13,11 @@ import io.sierra.server.commands.streamgroups.SingleStreamGroupRead.Probed;
 import io.sierra.server.commands.streamgroups.SingleStreamGroupRead.Result;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.ConnectionServices;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.GroupRequest;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,9 +1,9 @@
 package io.sierra.server.commands.streamgroups;
 
 import io.netty.buffer.ByteBufUtil;
+import io.sierra.consumers.streamgroups.LoadedConsumerGroups;
 import io.sierra.server.connection.FrontEndOptions;
-import io.sierra.server.connection.RefusedException;
-import io.sierra.server.streamgroups.LoadedConsumerGroups;
+import io.sierra.server.resp.RefusedException;
 
 /**
  * Limits the size of a reply that cannot be paginated. A client would take a shortened reply for a

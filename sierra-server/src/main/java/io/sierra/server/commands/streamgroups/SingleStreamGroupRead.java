@@ -1,15 +1,15 @@
 package io.sierra.server.commands.streamgroups;
 
+import io.sierra.consumers.streamgroups.BlockedConsumer;
+import io.sierra.consumers.streamgroups.CallBatch;
+import io.sierra.consumers.streamgroups.GroupCall;
+import io.sierra.consumers.streamgroups.GroupRequest;
+import io.sierra.consumers.streamgroups.GroupRequestResult;
+import io.sierra.consumers.streamgroups.LoadedConsumerGroups;
+import io.sierra.consumers.streamgroups.StreamGroup;
+import io.sierra.consumers.streamgroups.UnackedEntry;
 import io.sierra.server.commands.streams.EntryId;
 import io.sierra.server.resp.RespBuffer;
-import io.sierra.server.streamgroups.BlockedConsumer;
-import io.sierra.server.streamgroups.CallBatch;
-import io.sierra.server.streamgroups.GroupCall;
-import io.sierra.server.streamgroups.GroupRequest;
-import io.sierra.server.streamgroups.GroupRequestResult;
-import io.sierra.server.streamgroups.LoadedConsumerGroups;
-import io.sierra.server.streamgroups.StreamGroup;
-import io.sierra.server.streamgroups.UnackedEntry;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.streamgroups.TrackedEntry;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.event.NewEvent;
@@ -15,10 +16,9 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.AppendReplyFormat;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.TrackedEntry;
 import io.sierra.storage.bucket.XaddIdFailures;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.text.UnsignedLongParser;
 import io.sierra.storage.read.EventView;
 import java.util.Arrays;

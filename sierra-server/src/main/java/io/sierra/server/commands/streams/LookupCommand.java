@@ -1,6 +1,7 @@
 package io.sierra.server.commands.streams;
 
 import io.sierra.cluster.Node;
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.ArgumentCursor;
@@ -9,11 +10,10 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.connection.ClientReadRequest;
 import io.sierra.server.connection.ReadConsistency;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.server.text.Utf8;
 import java.io.IOException;
 import java.util.ArrayList;

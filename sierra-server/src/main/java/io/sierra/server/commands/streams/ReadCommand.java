@@ -1,6 +1,6 @@
 package io.sierra.server.commands.streams;
 
-import io.sierra.cluster.subscription.StartVersionFinder;
+import io.sierra.consumers.subscription.StartVersionFinder;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.command.Command.Start;
@@ -10,8 +10,8 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.subscriptions.ClientPoll;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.sierra.server.commands.streams;
 import io.sierra.protocol.event.MonotonicTimestamp;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.ArgumentCursor;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.text.TimeParser;
 import io.sierra.server.text.UnsignedLongParser;
 import java.util.Arrays;

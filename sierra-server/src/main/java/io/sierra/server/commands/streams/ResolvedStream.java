@@ -1,11 +1,11 @@
 package io.sierra.server.commands.streams;
 
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.events.VisibleStreamLister;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.streamgroups.StreamGroupManager;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;

@@ -1,14 +1,14 @@
 package io.sierra.server.commands.streams;
 
+import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.events.EventDeletionRequest;
 import io.sierra.server.commands.events.TrimTombstoneFactory;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.streamgroups.StreamGroupManager;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;

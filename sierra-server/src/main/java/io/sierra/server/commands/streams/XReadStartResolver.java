@@ -1,6 +1,6 @@
 package io.sierra.server.commands.streams;
 
-import io.sierra.cluster.subscription.StartVersionFinder;
+import io.sierra.consumers.subscription.StartVersionFinder;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.groups.state.Rejection;
+import io.sierra.consumers.groups.state.Rejection;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;

@@ -1,10 +1,10 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.netty.buffer.ByteBufAllocator;
-import io.sierra.cluster.subscription.Positions;
-import io.sierra.cluster.subscription.Subscriber;
-import io.sierra.cluster.subscription.SubscriptionController;
-import io.sierra.cluster.subscription.SubscriptionProgress;
+import io.sierra.consumers.subscription.Positions;
+import io.sierra.consumers.subscription.Subscriber;
+import io.sierra.consumers.subscription.SubscriptionController;
+import io.sierra.consumers.subscription.SubscriptionProgress;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.push.PushFormat;
 import io.sierra.server.connection.ClientConnection;

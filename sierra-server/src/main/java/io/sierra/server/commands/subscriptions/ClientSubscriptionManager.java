@@ -1,7 +1,7 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.groups.GroupException;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
@@ -15,9 +15,9 @@ import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.commands.push.DefaultPushFormat;
 import io.sierra.server.commands.push.PushFormat;
 import io.sierra.server.connection.ConsumerPosition;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.check.SegmentFile.Kind;

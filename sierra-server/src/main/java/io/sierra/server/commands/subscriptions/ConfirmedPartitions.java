@@ -1,8 +1,8 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.subscription.StalenessGuard;
-import io.sierra.cluster.subscription.SubscriptionProgress;
+import io.sierra.consumers.subscription.StalenessGuard;
+import io.sierra.consumers.subscription.SubscriptionProgress;
 import io.sierra.protocol.reply.Failure;
 import java.util.BitSet;
 import java.util.HashMap;

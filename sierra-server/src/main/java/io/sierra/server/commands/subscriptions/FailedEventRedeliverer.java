@@ -1,12 +1,12 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.cluster.subscription.Subscriber;
-import io.sierra.groups.delivery.AbstractGroupMember;
-import io.sierra.groups.delivery.InFlightTracker;
-import io.sierra.groups.delivery.RetryQuota;
-import io.sierra.groups.delivery.RetryReader;
-import io.sierra.groups.state.RetriedEvent;
+import io.sierra.consumers.groups.delivery.AbstractGroupMember;
+import io.sierra.consumers.groups.delivery.InFlightTracker;
+import io.sierra.consumers.groups.delivery.RetryQuota;
+import io.sierra.consumers.groups.delivery.RetryReader;
+import io.sierra.consumers.groups.state.RetriedEvent;
+import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.Subscriber;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;

@@ -1,9 +1,9 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.groups.GroupAdmin;
-import io.sierra.groups.GroupException;
-import io.sierra.groups.GroupManager;
-import io.sierra.groups.state.GroupSettings;
+import io.sierra.consumers.groups.GroupAdmin;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.GroupManager;
+import io.sierra.consumers.groups.state.GroupSettings;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.id.StreamId;
@@ -12,8 +12,8 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.commands.ServerCommand;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RefusedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.sierra.server.commands.subscriptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import java.util.function.Consumer;
 

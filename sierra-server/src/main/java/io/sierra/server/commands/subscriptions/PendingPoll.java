@@ -1,6 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.cluster.subscription.LongPollListener;
+import io.sierra.consumers.subscription.LongPollListener;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.id.StreamId;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.TextExcerpt;

@@ -1,16 +1,16 @@
 package io.sierra.server.commands.subscriptions;
 
+import io.sierra.consumers.streamgroups.GroupStatus;
+import io.sierra.consumers.streamgroups.StreamGroupLister;
+import io.sierra.consumers.streamgroups.StreamGroupLister.Shown;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streamgroups.GroupStatus;
-import io.sierra.server.streamgroups.StreamGroupLister;
-import io.sierra.server.streamgroups.StreamGroupLister.Shown;
 import java.util.List;
 import java.util.function.Predicate;
 

@@ -14,7 +14,7 @@ import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.MisspelledOptionDetector;
 import io.sierra.server.commands.PartitionSetParser;
 import io.sierra.server.commands.push.ParsedPartitions;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.text.UnsignedLongParser;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,10 @@
 package io.sierra.server.commands.subscriptions;
 
-import io.sierra.cluster.subscription.StalenessGuard;
-import io.sierra.cluster.subscription.SubscriptionProgress;
-import io.sierra.cluster.subscription.SubscriptionProgress.Position;
+import io.sierra.consumers.monitoring.ConsumerLagCalculator;
+import io.sierra.consumers.monitoring.FeedConsumerStatus;
+import io.sierra.consumers.subscription.StalenessGuard;
+import io.sierra.consumers.subscription.SubscriptionProgress;
+import io.sierra.consumers.subscription.SubscriptionProgress.Position;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.ArgumentCursor;
@@ -10,10 +12,8 @@ import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.commands.LongPollReply;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.RefusedException;
-import io.sierra.server.consumers.ConsumerLagCalculator;
-import io.sierra.server.consumers.FeedConsumerStatus;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.state.KnownPartitionEndsCheck;

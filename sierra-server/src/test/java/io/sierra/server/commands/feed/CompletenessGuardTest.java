@@ -3,7 +3,7 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.event.NewEvent;
@@ -11,8 +11,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.EventFilterFactory;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.EventReplyFormat;
+import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.SteppedStore;
 import io.sierra.storage.erase.Tombstone;

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.sierra.groups.state.ConsumerGroup;
+import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;

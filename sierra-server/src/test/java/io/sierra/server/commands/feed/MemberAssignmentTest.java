@@ -3,9 +3,9 @@ package io.sierra.server.commands.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.sierra.groups.delivery.InFlightTracker;
-import io.sierra.groups.delivery.InFlightTracker.GroupInstruction;
-import io.sierra.groups.delivery.RetryReader;
+import io.sierra.consumers.groups.delivery.InFlightTracker;
+import io.sierra.consumers.groups.delivery.InFlightTracker.GroupInstruction;
+import io.sierra.consumers.groups.delivery.RetryReader;
 import io.sierra.server.testing.ManualClock;
 import java.util.List;
 import java.util.Map;

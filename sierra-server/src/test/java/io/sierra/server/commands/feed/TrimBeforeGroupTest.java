@@ -4,10 +4,10 @@ import static io.sierra.server.commands.feed.GroupRejectionTest.reject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.Node;
-import io.sierra.groups.GroupException;
-import io.sierra.groups.GroupManager;
-import io.sierra.groups.LaggingGroupFinder;
-import io.sierra.groups.LaggingGroupFinder.LaggingGroup;
+import io.sierra.consumers.groups.GroupException;
+import io.sierra.consumers.groups.GroupManager;
+import io.sierra.consumers.groups.LaggingGroupFinder;
+import io.sierra.consumers.groups.LaggingGroupFinder.LaggingGroup;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.testing.ManualClock;

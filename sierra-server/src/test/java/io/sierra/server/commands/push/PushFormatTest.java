@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.sierra.cluster.subscription.Positions;
+import io.sierra.consumers.subscription.Positions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;

@@ -2,7 +2,7 @@ package io.sierra.server.commands.subscriptions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.ReadPartitions;

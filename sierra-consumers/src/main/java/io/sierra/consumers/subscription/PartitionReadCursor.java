@@ -1,0 +1,140 @@
+package io.sierra.consumers.subscription;
+
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.selection.IndexQuery;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** A partition that a subscription or poll reads, with the next sequence to read. */
+final class PartitionReadCursor extends EventReadCursor {
+    @Published private volatile long next;
+
+    /** Search for the start position; null once that position is known. */
+    private @Nullable EventTimestampSearch search;
+
+    PartitionReadCursor(int partitionId, long firstSequence) {
+        super(partitionId);
+        this.next = firstSequence;
+    }
+
+    /** Creates a source that starts at the search result, or else at {@code watermark}. */
+    PartitionReadCursor(int partitionId, long watermark, EventTimestampSearch search) {
+        this(partitionId, watermark);
+        this.search = search;
+    }
+
+    @Override
+    boolean begin(EventReader reader) throws IOException {
+        EventTimestampSearch first = search;
+        if (first == null) {
+            return true;
+        }
+        long watermark = next;
+        if (!first.step(
+                (range, visitor) ->
+                        reader.scanPartition(partitionId(), range, 1, watermark, visitor))) {
+            return false;
+        }
+        next = first.found() == ScanRange.NO_MORE ? watermark : first.found();
+        search = null;
+        return true;
+    }
+
+    @Override
+    boolean read(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+            throws IOException {
+        long watermark = reader.watermark(partitionId());
+        if (next >= watermark || next >= end(reader, watermark)) {
+            return false;
+        }
+        SkipLimitedEventVisitor pausing = new SkipLimitedEventVisitor(visitor, skips);
+        long rest = scan(reader, ScanRange.ascending(next, watermark - 1), watermark, pausing);
+        if (rest != ScanRange.NO_MORE && pausing.wantsMore()) {
+            next = rest;
+        }
+        return rest != ScanRange.NO_MORE;
+    }
+
+    @Override
+    EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
+        return query.isAll()
+                ? visitor
+                : new FilteringEventVisitor() {
+                    @Override
+                    public IndexQuery query() {
+                        return query;
+                    }
+
+                    @Override
+                    public boolean onSkipped(long first, long end) {
+                        next = end;
+                        return true;
+                    }
+
+                    @Override
+                    public boolean onEvent(EventView event) {
+                        return visitor.onEvent(event);
+                    }
+                };
+    }
+
+    @Override
+    boolean isNext(EventView event) {
+        return event.partitionSequence() == next;
+    }
+
+    @Override
+    long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+            throws IOException {
+        return reader.scanPartition(partitionId(), range, Long.MAX_VALUE, watermark, visitor);
+    }
+
+    @Override
+    long end(EventReader reader, long watermark) throws IOException {
+        return reader.jumps(partitionId()).skipBackward(watermark);
+    }
+
+    @Override
+    void advanceTo(long position) {
+        next = position;
+    }
+
+    @Override
+    void advancePast(EventView event) {
+        next = event.partitionSequence() + 1;
+    }
+
+    @Override
+    void watch(WatcherRegistry tails, EventWatcher watcher) {
+        tails.add(partitionId(), watcher);
+    }
+
+    @Override
+    void unwatch(WatcherRegistry tails, EventWatcher watcher) {
+        tails.remove(partitionId(), watcher);
+    }
+
+    @Override
+    boolean mayHaveUnannounced(WatcherRegistry tails, long watermark) {
+        return next < watermark;
+    }
+
+    @Override
+    long position() {
+        return next;
+    }
+
+    @Override
+    SubscriptionProgress.Position progress(EventReader reader) {
+        long position = next; // read first, because the end may advance meanwhile
+        return new SubscriptionProgress.Position(
+                partitionId(), /* stream= */ null, position, reader.watermark(partitionId()));
+    }
+}

@@ -1,0 +1,41 @@
+package io.sierra.consumers.subscription;
+
+import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.EventReader;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/** The services that subscriptions and polls need from their node. */
+interface SubscriptionContext {
+    EventReader reader();
+
+    WatcherRegistry tails();
+
+    /** Returns the executor for reads that may block on cold storage. */
+    Executor archiveThreads();
+
+    LeaderConnectivity connectivity();
+
+    long nanoTime();
+
+    /** Returns why a partition can receive no more events, or null if it can. */
+    @Nullable Failure offlineReason(int partitionId);
+
+    /** Returns true if a partition is still loading; {@link Subscription#resume} will follow. */
+    boolean isLoading(int partitionId);
+
+    /** Called when a subscription, which may have ended meanwhile, has changed its sources. */
+    void onChanged(Subscription subscription);
+
+    void onEnded(Subscription subscription);
+
+    void onEnded(LongPoll poll);
+
+    /** Called when a poll starts or stops waiting for events. */
+    void onWaiting(LongPoll poll, boolean waits);
+
+    /** Schedules a non-blocking task; returns its future, or null after shutdown. */
+    @Nullable Future<?> signalAfter(long nanos, Runnable task);
+}

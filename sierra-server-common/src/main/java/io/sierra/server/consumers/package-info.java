@@ -1,9 +1,0 @@
-/**
- * Monitoring of event consumers: which consumers poll the feed ({@code EFEED}) on this node, and
- * how far consumers lag behind the newest events. Listings and metrics show this data. Start with
- * {@link FeedConsumerRegistry}.
- */
-@NullMarked
-package io.sierra.server.consumers;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package io.sierra.server.resp;
+
+import io.sierra.protocol.reply.Failure;
+
+/** Rejects a request with an error reply. The request has had no effect. */
+public final class RefusedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final String text;
+
+    /**
+     * Creates a rejection with the given error text, which starts with the error code. Pass any
+     * argument of unlimited length through {@code TextExcerpt.of} before the text quotes it.
+     */
+    public RefusedException(String text) {
+        // A rejection is expected and only reported to the client, so omit the stack trace.
+        super(
+                text,
+                /* cause= */ null,
+                /* enableSuppression= */ false,
+                /* writableStackTrace= */ false);
+        this.text = text;
+    }
+
+    public RefusedException(Failure failure) {
+        this(ErrorReplies.of(failure));
+    }
+
+    public String text() {
+        return text;
+    }
+}

@@ -1,7 +1,0 @@
-package io.sierra.server.streamgroups;
-
-/**
- * A {@link GroupCall} that only inspects consumer groups, for monitoring. It fails instead of
- * evicting other groups from memory to load its own.
- */
-interface MonitoringCall extends GroupCall {}
