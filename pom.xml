@@ -173,6 +173,13 @@
       </dependency>
       <dependency>
         <groupId>io.sierra</groupId>
+        <artifactId>sierra-cluster</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
         <artifactId>sierra-server-common</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-cluster</artifactId>
   <name>SierraDB partitions and replication</name>
-  <description>A node: partitions, quorum replication, membership, routing and subscriptions. File formats belong in sierra-storage, and client connections in sierra-server.</description>
+  <description>A node: partitions, quorum replication, membership and routing. File formats belong in sierra-storage, subscriptions in sierra-consumers, and client connections in sierra-server.</description>
 
   <properties>
     <tests.forks>2</tests.forks>
@@ -53,6 +53,24 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- An in-process cluster, for the tests of sierra-consumers. -->
+            <id>fixtures-for-tests</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>io/sierra/cluster/TestCluster*</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- Documents only the types that an application needs for embedding. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

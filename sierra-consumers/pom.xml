@@ -9,8 +9,8 @@
     <version>0.12.0</version>
   </parent>
   <artifactId>sierra-consumers</artifactId>
-  <name>SierraDB consumer groups</name>
-  <description>The consumer groups of EFEED and EPSUB: members, partition assignment, checkpoints, retries and parking. Parsing their commands and encoding their replies belongs in sierra-server.</description>
+  <name>SierraDB consumers</name>
+  <description>The server side of all consumers: subscriptions, long polls, the feed, the consumer groups of EFEED and EPSUB, and those of XREADGROUP. Parsing their commands and encoding their replies belongs in sierra-server. The tests of sierra-cluster that need a subscription are here too.</description>
 
   <properties>
     <!-- The module has no documented type. -->
@@ -56,6 +56,13 @@
 
   <profiles>
     <profile>
+      <!-- The tests of lock-free code need the optimizing compiler. -->
+      <id>system</id>
+      <properties>
+        <tests.compiler>${tests.optimizing}</tests.compiler>
+      </properties>
+    </profile>
+    <profile>
       <!-- The test fixtures of other modules, which a quick build does not compile. -->
       <id>fixtures-for-tests</id>
       <activation>
@@ -67,6 +74,11 @@
         <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-storage</artifactId>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-cluster</artifactId>
           <type>test-jar</type>
         </dependency>
         <dependency>

@@ -6,9 +6,9 @@
  *
  * <p>An append passes through {@code io.sierra.cluster.node}, {@code io.sierra.cluster.routing} to
  * the partition's leader, and {@code io.sierra.cluster.replica}, which runs the Raft-like protocol
- * of {@code io.sierra.cluster.partition}. Reads use {@code io.sierra.cluster.remote} and {@code
- * io.sierra.consumers.subscription}. {@code io.sierra.cluster.manager} decides which nodes are
- * members.
+ * of {@code io.sierra.cluster.partition}. Reads use {@code io.sierra.cluster.remote}, and consumers
+ * learn of new events through {@code io.sierra.cluster.commit}. {@code io.sierra.cluster.manager}
+ * decides which nodes are members.
  */
 @NullMarked
 package io.sierra.cluster;

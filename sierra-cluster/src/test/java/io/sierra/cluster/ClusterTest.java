@@ -2,7 +2,6 @@ package io.sierra.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -122,7 +121,7 @@ final class ClusterTest {
             LocalNode last = cluster.start(2);
             assertThat(TestCluster.append(last, "order-0", new ExpectedVersion.Exactly(1), null))
                     .isInstanceOf(AppendResult.Appended.class);
-            TestCluster.await("all have three voters", () -> hasVoters(last, 3));
+            TestCluster.await("all have three voters", () -> TestCluster.hasVoters(last, 3));
             TestCluster.await("the last node has all", () -> eventsOf(last) == 52);
             assertThat(List.of(first, cluster.node(1), last))
                     .as("it is the rule of the store that there was")
@@ -137,7 +136,8 @@ final class ClusterTest {
             for (int i = 0; i < 50; i++) {
                 TestCluster.append(cluster.node(0), "order-" + i, ANY, null);
             }
-            TestCluster.await("all have three voters", () -> hasVoters(cluster.node(0), 3));
+            TestCluster.await(
+                    "all have three voters", () -> TestCluster.hasVoters(cluster.node(0), 3));
             cluster.stop(2);
             cluster.wipe(2);
             LocalNode back = cluster.start(2);
@@ -145,7 +145,7 @@ final class ClusterTest {
             assertThat(back.keyRule())
                     .isEqualTo(PartitionKeyRule.TAG)
                     .isEqualTo(cluster.node(0).keyRule());
-            TestCluster.await("it decides again", () -> hasVoters(back, 3));
+            TestCluster.await("it decides again", () -> TestCluster.hasVoters(back, 3));
             cluster.stop(0);
             assertThat(TestCluster.append(back, "order-0", new ExpectedVersion.Exactly(0), null))
                     .as(cluster::describe)
@@ -167,13 +167,6 @@ final class ClusterTest {
                 assertThat(other.reader().watermark(partitionId)).isEqualTo(i + 1);
             }
         }
-    }
-
-    static boolean hasVoters(LocalNode node, int count) {
-        ClusterStatus status = node.clusterStatus();
-        return status != null
-                && status.partitions().stream()
-                        .allMatch(partition -> partition.voters().size() == count);
     }
 
     private static long eventsOf(LocalNode node) {

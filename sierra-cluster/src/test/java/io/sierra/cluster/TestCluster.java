@@ -165,6 +165,13 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
+    static boolean hasVoters(LocalNode node, int count) {
+        ClusterStatus status = node.clusterStatus();
+        return status != null
+                && status.partitions().stream()
+                        .allMatch(partition -> partition.voters().size() == count);
+    }
+
     /** Waits for a condition, and fails if it is not met in time. */
     public static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);

@@ -25,7 +25,7 @@ final class LostQuorumTest {
             cluster.startAll();
             TestCluster.append(cluster.node(0), "s", ANY, null);
             TestCluster.await(
-                    "all have three voters", () -> ClusterTest.hasVoters(cluster.node(0), 3));
+                    "all have three voters", () -> TestCluster.hasVoters(cluster.node(0), 3));
             CollectingSubscriber beating =
                     CollectingSubscriber.ofAll(
                             subscriptions.of(cluster.node(0)),

@@ -24,6 +24,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.server.testing.ModuleSources;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -32,8 +33,13 @@ import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.ValidFrameFinder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Enforces the dependency rules between packages. Maven enforces the rules between modules. */
@@ -54,6 +60,7 @@ final class ArchitectureTest {
     }
 
     private static final int MAX_CYCLE_SIZE = 14;
+    private static final int MAX_PACKAGE_LINES = 11_000;
 
     @ArchTest
     static final ArchRule onlyHeapPlanReadsTheHeapSize =
@@ -91,6 +98,35 @@ final class ArchitectureTest {
     @ArchTest static final ArchRule backup = mayOnlyUse("backup", "storage", "protocol");
 
     @ArchTest static final ArchRule cluster = mayOnlyUse("cluster", "storage", "protocol");
+
+    /**
+     * Consumers use the errors and the shared state of the server, but no commands or connections.
+     */
+    @ArchTest
+    static final ArchRule consumers =
+            mayOnlyUse(
+                    "consumers",
+                    "cluster",
+                    "storage",
+                    "protocol",
+                    "server.resp",
+                    "server.state",
+                    "server.text");
+
+    /** The other consumers build on subscriptions, and the two kinds of groups share nothing. */
+    @ArchTest
+    static final ArchRule subscriptionsKnowNoOtherConsumers =
+            mayOnlyUse("consumers.subscription", "cluster", "storage", "protocol", "server");
+
+    @ArchTest
+    static final ArchRule streamGroupsUseOnlySubscriptions =
+            mayOnlyUse(
+                    "consumers.streamgroups",
+                    "consumers.subscription",
+                    "cluster",
+                    "storage",
+                    "protocol",
+                    "server");
 
     @ArchTest static final ArchRule netty = confineLibraryTo("io.netty..", "server");
     @ArchTest static final ArchRule picocli = confineLibraryTo("picocli..", "server.cli", "tools");
@@ -204,6 +240,20 @@ final class ArchitectureTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("io.sierra.server.commands..");
+
+    @ArchTest
+    static void packages_stayBelowSizeLimit(JavaClasses classes) throws IOException {
+        Map<Path, Integer> lines = new TreeMap<>();
+        for (Path file : ModuleSources.ofAll()) {
+            lines.merge(file.getParent(), Files.readAllLines(file).size(), Integer::sum);
+        }
+        assertThat(lines)
+                .isNotEmpty()
+                .allSatisfy((directory, count) ->
+                        assertThat(count)
+                                .as(directory.toString())
+                                .isLessThanOrEqualTo(MAX_PACKAGE_LINES));
+    }
 
     @ArchTest
     static void dependencyCycles_stayBelowSizeLimit(JavaClasses classes) {

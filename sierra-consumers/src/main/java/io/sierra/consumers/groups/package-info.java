@@ -12,11 +12,11 @@
  *   <li>The server's {@code ConsumerGroupFeedPoll} looks up the consumer's {@code PollingMember}. A
  *       new member joins through {@link GroupManager}.
  *   <li>{@code LocalGroupCoordinator} applies the join to the group's state ({@code
- *       io.sierra.consumers.groups.state}), appends the result to the stream {@code $group-<name>} with an
- *       expected version, and tells the member which partitions to read.
+ *       io.sierra.consumers.groups.state}), appends the result to the stream {@code $group-<name>}
+ *       with an expected version, and tells the member which partitions to read.
  *   <li>{@code ConsumerGroupFeedPoll} reads new events from these partitions. {@code
- *       io.sierra.consumers.groups.delivery} adds the failed events that are due, and records the page as
- *       unacknowledged.
+ *       io.sierra.consumers.groups.delivery} adds the failed events that are due, and records the
+ *       page as unacknowledged.
  *   <li>The next poll acknowledges the page, and may reject some events. The group stores
  *       rejections before that poll continues, and stores checkpoints in the background.
  * </ol>

@@ -19,6 +19,15 @@ public final class ModuleSources {
         return files;
     }
 
+    public static List<Path> ofAll() throws IOException {
+        try (Stream<Path> entries = Files.list(Path.of(".."))) {
+            return of(
+                    entries.filter(entry -> Files.isDirectory(entry.resolve("src/main/java")))
+                            .map(module -> module.getFileName().toString())
+                            .toArray(String[]::new));
+        }
+    }
+
     private static List<Path> filesIn(Path root) throws IOException {
         try (Stream<Path> paths = Files.walk(root)) {
             return paths.filter(Files::isRegularFile).toList();
