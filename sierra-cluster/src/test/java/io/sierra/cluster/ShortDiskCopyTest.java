@@ -8,7 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.resources.BulkWritePolicy.Decision;
 import io.sierra.testing.IntegrationTest;
@@ -56,7 +56,7 @@ final class ShortDiskCopyTest {
     @Test
     void copiedHistory_movesToColdStorageByItsOriginalAge() throws Exception {
         Path cold = Files.createDirectory(directory.resolve("cold"));
-        Files.createFile(cold.resolve(Archiver.MARKER));
+        Files.createFile(cold.resolve(ColdStorageRoot.MARKER));
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.store = cluster.store.withPartitioning(1, 1).withSegmentSizeBytes(MIB);
             cluster.startAll();

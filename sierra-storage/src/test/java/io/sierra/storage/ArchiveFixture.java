@@ -5,6 +5,7 @@ import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector;
@@ -58,7 +59,7 @@ public final class ArchiveFixture implements AutoCloseable {
     /** Mounts an archive that contains only the marker file. */
     void mountEmptyArchive() throws IOException {
         archive = new MemoryDevice();
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(archive, ColdStorageRoot.MARKER, new byte[0]);
         FaultyDevice faulty = new FaultyDevice(archive);
         archiveFaults = faulty.faults();
         disk.mount(MOUNT, faulty);

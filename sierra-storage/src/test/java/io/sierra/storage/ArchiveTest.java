@@ -9,7 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.check.StoreCheck;
@@ -138,7 +138,7 @@ final class ArchiveTest extends ArchiveTestBase {
         MemoryDevice mountPoint = new MemoryDevice();
         disk.mount(MOUNT, mountPoint);
 
-        assertThat(move().problem()).contains(MOUNT + "/" + Archiver.MARKER);
+        assertThat(move().problem()).contains(MOUNT + "/" + ColdStorageRoot.MARKER);
 
         assertThat(mountPoint.list("")).isEmpty();
         disk.mount(MOUNT, archive);
@@ -407,7 +407,8 @@ final class ArchiveTest extends ArchiveTestBase {
                 assertThat(
                                 archive.list(
                                         archive.list("").stream()
-                                                .filter(name -> !name.equals(Archiver.MARKER))
+                                                .filter(name ->
+                                                        !name.equals(ColdStorageRoot.MARKER))
                                                 .findFirst()
                                                 .orElseThrow()))
                         .as(scenario)

@@ -8,6 +8,7 @@ import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.FaultyDevice;
@@ -44,7 +45,7 @@ public abstract class ArchiveTestBase {
     /** Fills three segments. Only the first has events of the {@link #PERSON} stream. */
     @BeforeEach
     protected void fill() throws IOException {
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(archive, ColdStorageRoot.MARKER, new byte[0]);
         disk.mount(MOUNT, archive);
         store = open();
         for (int i = 0; i < EVENTS; i++) {

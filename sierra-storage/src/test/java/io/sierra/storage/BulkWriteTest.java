@@ -3,7 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
@@ -62,7 +62,7 @@ final class BulkWriteTest {
     void failingColdStorage_isNotWaitedFor() throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
             DiskSpaceGate gate = node.store.engine().bulkWrites();
-            node.archive.delete(Archiver.MARKER);
+            node.archive.delete(ColdStorageRoot.MARKER);
             node.runArchiver();
 
             leaveAboveFloor(node.disk, node.store, BLOCK);
@@ -126,7 +126,7 @@ final class BulkWriteTest {
         try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
             archiveAll(node);
             node.erase();
-            node.archive.delete(Archiver.MARKER);
+            node.archive.delete(ColdStorageRoot.MARKER);
             leaveAboveFloor(node.disk, node.store, BLOCK);
             node.runArchiver();
 
@@ -134,7 +134,7 @@ final class BulkWriteTest {
             assertThat(node.isLinked(0)).isTrue();
             assertThat(node.store.eraseStatus(null).toString()).contains("disk full: free");
 
-            AtomicFile.write(node.archive, Archiver.MARKER, new byte[0]);
+            AtomicFile.write(node.archive, ColdStorageRoot.MARKER, new byte[0]);
             node.runArchiver();
             node.compact();
             assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);

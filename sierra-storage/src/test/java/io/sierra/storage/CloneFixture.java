@@ -9,6 +9,7 @@ import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketReopener;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.CommitRule;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
@@ -102,7 +103,7 @@ public final class CloneFixture implements AutoCloseable {
 
     /** Moves the sealed segments to cold storage in a mounted directory. */
     public void archiveTo(String directory) throws IOException {
-        device.outside(directory).create(Archiver.MARKER).close();
+        device.outside(directory).create(ColdStorageRoot.MARKER).close();
         new Archiver(
                         store.engine(),
                         device,

@@ -8,6 +8,7 @@ import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketReopener;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.healing.HealingContext;
@@ -60,7 +61,7 @@ public final class HealingNode implements AutoCloseable {
 
     HealingNode() throws IOException {
         this(new MemoryDevice(), new MemoryDevice(), 1_700_000_000_000L);
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(archive, ColdStorageRoot.MARKER, new byte[0]);
         start();
     }
 

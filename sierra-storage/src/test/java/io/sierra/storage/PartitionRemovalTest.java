@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
@@ -222,7 +223,7 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
     @Test
     void removal_alsoDeletesTheEventsInColdStorage() throws IOException {
         MemoryDevice archive = new MemoryDevice();
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(archive, ColdStorageRoot.MARKER, new byte[0]);
         disk.mount(MOUNT, archive);
         Archiver archiver =
                 new Archiver(

@@ -2,9 +2,9 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.bucket.ArchiveOwnerFile;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -27,7 +27,7 @@ final class RestoreDrillTest {
             RestoreDrillArchiveGuard.mark(cold.disk);
 
             assertThat(cold.runArchiver().problem()).contains("restore drill");
-            assertThat(cold.archive.list("")).containsExactly(Archiver.MARKER);
+            assertThat(cold.archive.list("")).containsExactly(ColdStorageRoot.MARKER);
 
             cold.disk.delete("drill");
             cold.restart();

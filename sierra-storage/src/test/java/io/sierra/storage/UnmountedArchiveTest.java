@@ -8,6 +8,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
@@ -104,7 +105,7 @@ final class UnmountedArchiveTest {
     @Test
     void erasure_inACopyOfTheStore_leavesTheArchivedFilesOfTheOriginal() throws IOException {
         mount();
-        Files.createFile(home.resolve("mount").resolve(Archiver.MARKER));
+        Files.createFile(home.resolve("mount").resolve(ColdStorageRoot.MARKER));
         Path original = home.resolve("store");
         try (EventStore store = open()) {
             while (store.engine().bucket(0).status().segments() < 4) {

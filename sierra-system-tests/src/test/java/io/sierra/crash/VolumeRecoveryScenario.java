@@ -8,7 +8,7 @@ import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.testing.LoadAwareDeadline;
 import java.io.File;
@@ -94,7 +94,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
 
     private void start() throws IOException, InterruptedException {
         Path cold = run.newDirectory("cold");
-        Files.createFile(cold.resolve(Archiver.MARKER));
+        Files.createFile(cold.resolve(ColdStorageRoot.MARKER));
         List<NodeLocation> places = NodeLocation.allocate(run.newDirectory("cluster"), run, 3);
         for (int index = 0; index < places.size(); index++) {
             Map<String, String> settings = new HashMap<>(LAYOUT.settings());

@@ -7,8 +7,8 @@ import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ColdFiles;
 import io.sierra.storage.bucket.ColdStorageRoot;
-import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -246,7 +246,7 @@ public final class ColdStorageMover {
         onChanged(segment, archive);
         if (!hasNamedDirectory) {
             hasNamedDirectory = true;
-            UnopenedBucket.coldDirectoryOf(device, segment)
+            ColdFiles.directoryOf(device, segment)
                     .ifPresent(directory ->
                             listener.warning(
                                     "disk space is short: moving the oldest segments to "

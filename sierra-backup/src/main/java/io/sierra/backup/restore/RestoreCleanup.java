@@ -2,7 +2,7 @@ package io.sierra.backup.restore;
 
 import io.sierra.backup.RemovedEntriesFile;
 import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
-import io.sierra.storage.bucket.UnopenedBucket;
+import io.sierra.storage.bucket.ColdFiles;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;
@@ -53,15 +53,14 @@ record RestoreCleanup(Device device, Set<String> kept, Set<String> untouched) {
     }
 
     private void deleteColdFiles(int bucketId) throws IOException {
-        Set<Integer> unlinked = UnopenedBucket.segmentsWithUnlinkedCopies(device, bucketId);
+        Set<Integer> unlinked = ColdFiles.segmentsWithUnlinkedCopies(device, bucketId);
         for (String name : device.list(SegmentId.segmentsDirectory(bucketId))) {
             int number = SegmentId.numberOf(name);
             if (number >= 0) {
                 SegmentId segment =
                         new SegmentId(bucketId, number, 0); // paths do not depend on the salt
                 if (!untouched.contains(segment.directory()) || unlinked.contains(number)) {
-                    UnopenedBucket.deleteColdFiles(
-                            device, segment, kept.contains(segment.dataFile()));
+                    ColdFiles.delete(device, segment, kept.contains(segment.dataFile()));
                 }
             }
         }

@@ -5,6 +5,7 @@ import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.SegmentContentHints;
 import io.sierra.backup.SegmentCopier;
+import io.sierra.storage.bucket.ColdFiles;
 import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
@@ -451,7 +452,7 @@ public final class SegmentRestorePipeline implements AutoCloseable {
     public Optional<String> coldDirectory() throws IOException {
         for (SegmentId segment : present) {
             if (bucketOf(segment).archive().has(segment.segmentNumber())) {
-                return UnopenedBucket.coldDirectoryOf(device, segment);
+                return ColdFiles.directoryOf(device, segment);
             }
         }
         return Optional.empty();

@@ -21,7 +21,7 @@ import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStore;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -152,7 +152,7 @@ final class RepairSpaceTest {
 
         repair(disk, ARCHIVING);
 
-        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(cold.list("")).containsExactly(ColdStorageRoot.MARKER);
     }
 
     @Test
@@ -161,7 +161,7 @@ final class RepairSpaceTest {
 
         repair(disk, ARCHIVING);
 
-        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(cold.list("")).containsExactly(ColdStorageRoot.MARKER);
     }
 
     @Test

@@ -19,8 +19,8 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.StoredEvent;
 import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStore;
-import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
@@ -156,7 +156,7 @@ public final class RestoreFixture {
 
     public static MemoryDevice coldStorage() throws IOException {
         MemoryDevice cold = new MemoryDevice();
-        AtomicFile.write(cold, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(cold, ColdStorageRoot.MARKER, new byte[0]);
         return cold;
     }
 
@@ -213,7 +213,7 @@ public final class RestoreFixture {
     public static List<String> coldFiles(Device cold) throws IOException {
         List<String> names = new ArrayList<>();
         for (String directory : cold.list("")) {
-            if (!directory.equals(Archiver.MARKER)) {
+            if (!directory.equals(ColdStorageRoot.MARKER)) {
                 cold.list(directory).stream()
                         .filter(name -> name.endsWith(".evts"))
                         .forEach(names::add);

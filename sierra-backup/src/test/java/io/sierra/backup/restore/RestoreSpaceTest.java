@@ -20,6 +20,7 @@ import io.sierra.storage.TestStore;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
@@ -99,7 +100,7 @@ final class RestoreSpaceTest {
             }
         }
         assertThat(StoreMetadata.read(disk).features()).contains(FormatFeatures.COMPRESSED);
-        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(cold.list("")).containsExactly(ColdStorageRoot.MARKER);
         assertThat(stateOf(disk)).isEqualTo(backup.expected);
     }
 
@@ -218,7 +219,7 @@ final class RestoreSpaceTest {
         new RestoreFixture(Layout.BASE, SEGMENTS, staging)
                 .restore(disk, withColdStorage(SegmentCodec.NONE, /* isDrill= */ true));
 
-        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(cold.list("")).containsExactly(ColdStorageRoot.MARKER);
         assertThat(disk.list("")).contains("drill", StoreMetadata.PATH);
     }
 

@@ -12,8 +12,8 @@ import io.sierra.backup.restore.StandbyDataDirectory;
 import io.sierra.storage.CloneFixture;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.CommitRule;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.clone.Seed;
@@ -96,7 +96,7 @@ final class SeedFixture implements AutoCloseable {
 
     private static MemoryDevice newDisk(Storage storage) throws IOException {
         MemoryDevice cold = new MemoryDevice();
-        AtomicFile.write(cold, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(cold, ColdStorageRoot.MARKER, new byte[0]);
         MemoryDevice disk = new MemoryDevice();
         disk.mount(COLD, cold);
         if (storage == Storage.COLD) {
@@ -133,7 +133,7 @@ final class SeedFixture implements AutoCloseable {
         MemoryDevice cold = coldStorageOf(disk);
         List<String> paths = new ArrayList<>();
         for (String directory : cold.list("")) {
-            if (!directory.equals(Archiver.MARKER)) {
+            if (!directory.equals(ColdStorageRoot.MARKER)) {
                 cold.list(directory).stream()
                         .filter(name -> name.endsWith(".evts"))
                         .forEach(name -> paths.add(COLD + "/" + directory + "/" + name));

@@ -21,6 +21,7 @@ import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.engine.StoreEngine;
@@ -92,7 +93,7 @@ final class StoreBackedLogTest {
             throws IOException {
         MemoryDevice disk = new MemoryDevice();
         MemoryDevice archive = new MemoryDevice();
-        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        AtomicFile.write(archive, ColdStorageRoot.MARKER, new byte[0]);
         FaultyDevice mount = new FaultyDevice(archive);
         disk.mount("/mnt", mount);
         InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);

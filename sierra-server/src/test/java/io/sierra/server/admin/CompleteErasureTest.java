@@ -20,7 +20,7 @@ import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.SystemTest;
@@ -183,7 +183,7 @@ final class CompleteErasureTest {
 
     private void moveToColdStorage() throws Exception {
         Path cold = Files.createDirectory(home.resolve("cold"));
-        Files.createFile(cold.resolve(Archiver.MARKER));
+        Files.createFile(cold.resolve(ColdStorageRoot.MARKER));
         node.maintenance()
                 .startArchive(new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
         Path first = home.resolve("live/buckets/00000/segments/0000000000/data.evts");

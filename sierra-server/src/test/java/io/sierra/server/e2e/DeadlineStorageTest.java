@@ -16,6 +16,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineStatus;
 import io.sierra.storage.io.FileDevice;
@@ -196,7 +197,7 @@ final class DeadlineStorageTest {
         place("local");
         stop();
         Path archive = Files.createDirectory(home.resolve("archive"));
-        Files.createFile(archive.resolve(Archiver.MARKER));
+        Files.createFile(archive.resolve(ColdStorageRoot.MARKER));
         try (EventStore store = EventStore.open(data(), STORE)) {
             Archiver archiver =
                     new Archiver(

@@ -16,6 +16,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.PollingSupport;
@@ -67,7 +68,7 @@ final class SlowColdStorageTest {
     @BeforeEach
     void archiveAllButTheFirstSegment() throws IOException {
         Path archive = Files.createDirectory(home.resolve("archive"));
-        Files.createFile(archive.resolve(Archiver.MARKER));
+        Files.createFile(archive.resolve(ColdStorageRoot.MARKER));
         start();
         RespClient client = connect();
         for (int i = 0; i < EVENTS; i++) {

@@ -17,6 +17,7 @@ import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -112,7 +113,7 @@ final class DumpOfErasedEventsTest {
     @Test
     void fileInColdStorage_isFilteredByItsStoresTombstones() throws IOException {
         Path archive = Files.createDirectory(home.resolve("archive"));
-        Files.createFile(archive.resolve(Archiver.MARKER));
+        Files.createFile(archive.resolve(ColdStorageRoot.MARKER));
         Device device = FileDevice.open(home.resolve("data"));
         try (EventStore store = EventStore.open(device, OPTIONS);
                 Archiver archiver =

@@ -10,6 +10,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -186,7 +187,7 @@ final class FilteredExportTest {
     private Path archiveFirstSegment() throws IOException {
         Path data = directory.resolve("store");
         Path archive = Files.createDirectory(directory.resolve("archive"));
-        Files.createFile(archive.resolve(Archiver.MARKER));
+        Files.createFile(archive.resolve(ColdStorageRoot.MARKER));
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(1, 1)

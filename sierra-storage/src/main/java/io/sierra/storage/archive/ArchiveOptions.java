@@ -1,5 +1,6 @@
 package io.sierra.storage.archive;
 
+import io.sierra.storage.bucket.ColdStorageRoot;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Cold storage settings: where old segments move, and when.
  *
  * @param directory a directory outside the store that contains a file named {@value
- *     Archiver#MARKER}; null to move nothing
+ *     ColdStorageRoot#MARKER}; null to move nothing
  * @param after the age, counted from its sealing, at which a segment moves
  */
 public record ArchiveOptions(@Nullable String directory, Duration after) {

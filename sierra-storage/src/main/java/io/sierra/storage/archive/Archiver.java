@@ -50,9 +50,6 @@ import org.slf4j.LoggerFactory;
  * </ul>
  */
 public final class Archiver implements AutoCloseable {
-    /** Name of the marker file that distinguishes cold storage from an empty mount point. */
-    public static final String MARKER = ColdStorageRoot.MARKER;
-
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
     private static final Duration PASS_INTERVAL = Duration.ofSeconds(10);

@@ -65,7 +65,12 @@ final class BlockedTombstoneFinder {
         reasons.putIfAbsent(
                 erasure,
                 "%s%s of stream '%s': %s. Compaction cannot remove events from a corrupt segment. %s (docs/operate/corruption.md)"
-                        .formatted(EraseStatus.DAMAGE, what, streams, problem, remedy));
+                        .formatted(
+                                CompactionProgress.CORRUPTION_PREFIX,
+                                what,
+                                streams,
+                                problem,
+                                remedy));
     }
 
     /** Blocks the tombstones that cover an event in the corrupt parts of a segment. */

@@ -516,12 +516,4 @@ public final class BucketArchiver {
     public static long lengthBytesIn(String linkTarget) {
         return new ArchivedSegmentFile(linkTarget).lengthBytes();
     }
-
-    /** Deletes the target of a link. The caller must have verified that the store owns the file. */
-    public static void deleteOwnFile(Device device, String linkTarget) throws IOException {
-        ArchivedSegmentFile file = new ArchivedSegmentFile(linkTarget);
-        if (!UnopenedBucket.isDirectoryDeleted(device, file)) {
-            file.delete(device);
-        }
-    }
 }

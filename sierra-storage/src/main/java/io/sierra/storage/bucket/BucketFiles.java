@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -180,7 +181,7 @@ public record BucketFiles(
     }
 
     private SegmentHeader header(SegmentId segment, long previousDataEnd) {
-        return SegmentHeader.of(
-                segment, storeId, clock.millis() * BucketStore.NANOS_PER_MILLI, previousDataEnd);
+        long nowNanos = TimeUnit.MILLISECONDS.toNanos(clock.millis());
+        return SegmentHeader.of(segment, storeId, nowNanos, previousDataEnd);
     }
 }

@@ -33,10 +33,10 @@ public final class ColdFileListing {
     }
 
     private Set<String> namesBeside(ArchivedSegmentFile file) throws IOException {
-        if (UnopenedBucket.isDirectoryDeleted(device, file)) {
+        if (ColdFiles.isDirectoryDeleted(device, file)) {
             return Set.of();
         }
-        file.requireOwner(device, UnopenedBucket.NOT_THE_OWNER);
+        file.requireOwner(device, ColdFiles.NOT_THE_OWNER);
         return Set.copyOf(device.outside(file.directoryPath()).list(""));
     }
 }

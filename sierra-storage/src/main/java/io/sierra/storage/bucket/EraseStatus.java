@@ -15,18 +15,24 @@ public record EraseStatus(
     /** The status when no tombstone is pending. */
     public static final EraseStatus NOTHING = new EraseStatus(0, 0, 0, null);
 
-    /** Prefix of a problem text that names a stream. */
-    static final String DAMAGE = "damage keeps in the files ";
+    static EraseStatus of(CompactionProgress progress) {
+        return new EraseStatus(
+                progress.pending(),
+                progress.segmentsLeft(),
+                progress.oldestMillis(),
+                progress.problem());
+    }
 
     /** Returns this status without stream names, for a user who may not see all streams. */
     public EraseStatus withoutNames() {
-        return problem == null || !problem.startsWith(DAMAGE)
+        return problem == null || !problem.startsWith(CompactionProgress.CORRUPTION_PREFIX)
                 ? this
                 : new EraseStatus(
                         waiting,
                         segmentsLeft,
                         oldestMillis,
-                        DAMAGE + "an event that should be erased; see the server log for details");
+                        CompactionProgress.CORRUPTION_PREFIX
+                                + "an event that should be erased; see the server log for details");
     }
 
     /** Combines the statuses of two buckets. */

@@ -15,6 +15,7 @@ import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.resources.BulkWritePolicy.Decision;
 import io.sierra.storage.resources.DiskSpaceGate;
+import io.sierra.storage.resources.TombstoneHeapBudget;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -139,7 +140,10 @@ final class SegmentCompactor implements AutoCloseable {
      * @param damage returns why a partition is offline, or null
      */
     SegmentCompactor(
-            BucketContext context,
+            int bucketId,
+            BucketFiles files,
+            TombstoneHeapBudget heapBudget,
+            DiskSpaceGate bulkWrites,
             BucketIndex index,
             BucketReader reader,
             BucketArchiver archive,
@@ -149,22 +153,22 @@ final class SegmentCompactor implements AutoCloseable {
             IntFunction<@Nullable String> damage,
             LongConsumer onCorruptFrame) {
         this.onCorruptFrame = onCorruptFrame;
-        this.bucketId = context.bucketId();
-        this.files = context.files();
+        this.bucketId = bucketId;
+        this.files = files;
         this.index = index;
         this.reader = reader;
         this.damage = damage;
         this.archive = archive;
-        this.bulkWrites = context.bulkWrites();
+        this.bulkWrites = bulkWrites;
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
                         reader.erasures(),
                         confirmed,
                         new TombstoneOverflowQueue(
-                                files.device(), bucketId, context.tombstones().bytesPerBucket()),
+                                files.device(), bucketId, heapBudget.bytesPerBucket()),
                         files.eraseDelayMillis(),
-                        context.tombstones(),
+                        heapBudget,
                         bucketId);
         this.lookups = new TombstonedEventLocator(index, damage);
         this.task =
@@ -587,9 +591,10 @@ final class SegmentCompactor implements AutoCloseable {
         waiting.onEnd(carriedOut, blocked, files.clock().millis());
     }
 
-    /** See {@link EraseStatusReporter#statusOf}. */
-    EraseStatus status(@Nullable StreamId streamId) {
-        return new EraseStatusReporter(waiting, segmentsLeft, problem()).statusOf(streamId);
+    /** See {@link CompactionProgressReporter#progressOf}. */
+    CompactionProgress progress(@Nullable StreamId streamId) {
+        return new CompactionProgressReporter(waiting, segmentsLeft, problem())
+                .progressOf(streamId);
     }
 
     /** Reason why compaction makes no progress, other than corruption; null if there is none. */

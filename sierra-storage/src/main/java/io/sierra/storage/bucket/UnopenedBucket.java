@@ -9,12 +9,9 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -25,8 +22,6 @@ import java.util.stream.LongStream;
  * while no store has the bucket open. Different threads may work on different segments.
  */
 public final class UnopenedBucket implements AutoCloseable {
-    static final String NOT_THE_OWNER = "restore into an empty directory";
-
     private final Device device;
     private final StoreMetadata store;
     private final int bucketId;
@@ -153,53 +148,6 @@ public final class UnopenedBucket implements AutoCloseable {
             device.rename(path, segment.dataFile());
             archive.afterErasing(segment, () -> false);
         }
-    }
-
-    /**
-     * Deletes a segment's files in cold storage. The caller then deletes the notes and the link.
-     *
-     * @param keepsLinked true to keep the file that the segment links to
-     * @throws IOException if another data directory owns the files
-     */
-    public static void deleteColdFiles(Device device, SegmentId segment, boolean keepsLinked)
-            throws IOException {
-        for (ArchivedSegmentFile file : coldFilesOf(device, segment)) {
-            if (isDirectoryDeleted(device, file)) {
-                continue;
-            }
-            file.requireOwner(device, NOT_THE_OWNER);
-            if (!keepsLinked || !file.isLinkedIn(device, segment)) {
-                file.delete(device);
-            }
-        }
-    }
-
-    /** Returns the numbers of the segments that may have an unlinked copy in cold storage. */
-    public static Set<Integer> segmentsWithUnlinkedCopies(Device device, int bucketId)
-            throws IOException {
-        return Set.copyOf(ArchiveIntentLog.segments(device, bucketId));
-    }
-
-    private static List<ArchivedSegmentFile> coldFilesOf(Device device, SegmentId segment)
-            throws IOException {
-        List<ArchivedSegmentFile> files = new ArrayList<>(ArchiveIntentLog.of(device, segment));
-        device.linkTarget(segment.dataFile()).map(ArchivedSegmentFile::new).ifPresent(files::add);
-        return files;
-    }
-
-    /** Throws on an empty mount point, which only hides the directory. */
-    static boolean isDirectoryDeleted(Device device, ArchivedSegmentFile file) throws IOException {
-        Path directory = Path.of(file.directoryPath());
-        return !ColdStorageRoot.open(device, String.valueOf(directory.getParent()))
-                .exists(String.valueOf(directory.getFileName()));
-    }
-
-    /** Returns the directory in cold storage that has a copy of a segment, if any. */
-    public static Optional<String> coldDirectoryOf(Device device, SegmentId segment)
-            throws IOException {
-        return coldFilesOf(device, segment).stream()
-                .findFirst()
-                .map(ArchivedSegmentFile::directoryPath);
     }
 
     @Override

@@ -1,9 +1,8 @@
 package io.sierra.storage.clone;
 
-import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.BucketDirectorySwap;
+import io.sierra.storage.bucket.ColdFiles;
 import io.sierra.storage.bucket.StandbySegmentRecord;
-import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DevicePath;
@@ -75,13 +74,13 @@ public record Seed(Device device) {
 
     /** Deletes unlinked copies, and throws if the links lead to another directory's files. */
     private void settleColdFiles(int bucketId) throws IOException {
-        Set<Integer> unlinked = UnopenedBucket.segmentsWithUnlinkedCopies(device, bucketId);
+        Set<Integer> unlinked = ColdFiles.segmentsWithUnlinkedCopies(device, bucketId);
         boolean isOwner = false;
         for (int number : numbersIn(SegmentId.segmentsDirectory(bucketId))) {
             SegmentId segment = segment(bucketId, number);
             boolean isCold = device.linkTarget(segment.dataFile()).isPresent();
             if (unlinked.contains(number) || (isCold && !isOwner)) {
-                UnopenedBucket.deleteColdFiles(device, segment, /* keepsLinked= */ true);
+                ColdFiles.delete(device, segment, /* keepsLinked= */ true);
                 isOwner |= isCold;
             }
         }
@@ -218,7 +217,7 @@ public record Seed(Device device) {
         deleteRecord(segment);
         Optional<String> link = device.linkTarget(inSeed(segment.dataFile()));
         if (link.isPresent()) {
-            BucketArchiver.deleteOwnFile(device, link.get());
+            ColdFiles.deleteOwnFile(device, link.get());
         }
         BucketDirectorySwap.deleteTree(device, inSeed(segment.directory()));
         device.syncDirectory(inSeed(SegmentId.segmentsDirectory(segment.bucketId())));

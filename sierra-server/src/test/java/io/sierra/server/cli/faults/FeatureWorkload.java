@@ -10,7 +10,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.ColdStorageRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +86,7 @@ final class FeatureWorkload {
     }
 
     private static ArchiveOptions coldStorage(Path cold) throws IOException {
-        Files.write(Files.createDirectories(cold).resolve(Archiver.MARKER), new byte[0]);
+        Files.write(Files.createDirectories(cold).resolve(ColdStorageRoot.MARKER), new byte[0]);
         return new ArchiveOptions(cold.toString(), Duration.ZERO);
     }
 

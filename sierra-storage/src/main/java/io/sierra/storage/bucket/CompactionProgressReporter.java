@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Computes one {@link EraseStatus} from a bucket's pending tombstones. Not thread-safe. */
-final class EraseStatusReporter {
+/** Computes one {@link CompactionProgress} from a bucket's pending tombstones. Not thread-safe. */
+final class CompactionProgressReporter {
     private final PendingTombstones waiting;
     private final int segmentsLeft;
     private final @Nullable String problem;
@@ -27,7 +27,8 @@ final class EraseStatusReporter {
     private @Nullable String blockReason;
 
     /** Creates a reporter; {@code problem} is why compaction makes no progress, or null. */
-    EraseStatusReporter(PendingTombstones waiting, int segmentsLeft, @Nullable String problem) {
+    CompactionProgressReporter(
+            PendingTombstones waiting, int segmentsLeft, @Nullable String problem) {
         this.waiting = waiting;
         this.segmentsLeft = segmentsLeft;
         this.problem = problem;
@@ -37,7 +38,7 @@ final class EraseStatusReporter {
      * Returns the progress for the tombstones of one stream and its snapshots, or for all if the
      * stream is null. The total omits the server's own cleanup, unless compaction is blocked.
      */
-    EraseStatus statusOf(@Nullable StreamId streamId) {
+    CompactionProgress progressOf(@Nullable StreamId streamId) {
         if (streamId == null) {
             countAll();
         } else {
@@ -47,8 +48,8 @@ final class EraseStatusReporter {
             blockReason = waiting.blockReasonOfExcess();
         }
         return count == 0
-                ? EraseStatus.NOTHING
-                : new EraseStatus(
+                ? new CompactionProgress(0, 0, 0, null)
+                : new CompactionProgress(
                         count,
                         segmentsLeft,
                         TimeUnit.NANOSECONDS.toMillis(oldestNanos),
