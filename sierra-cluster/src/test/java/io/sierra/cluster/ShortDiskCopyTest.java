@@ -8,7 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.resources.BulkWritePolicy.Decision;
 import io.sierra.testing.IntegrationTest;

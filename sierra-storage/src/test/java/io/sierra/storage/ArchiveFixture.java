@@ -1,16 +1,16 @@
 package io.sierra.storage;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
-import io.sierra.storage.bucket.ColdStorageRoot;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.archive.ColdStorageRoot;
+import io.sierra.storage.engine.Archiver;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.bucket.ColdStorageStallDetector;
+import io.sierra.storage.archive.ColdStorageStallDetector;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;

@@ -9,7 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.check.StoreCheck;

@@ -3,7 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.bucket.CompressionStatus;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.compaction.CompressionStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.bucket.BucketReindexer;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.engine.Archiver;
 import io.sierra.storage.healing.HealingStatus.Problem;
 import io.sierra.storage.healing.HealingStatus.Remedy;
 import io.sierra.storage.healing.IntactEventFinder;

@@ -1,8 +1,8 @@
 package io.sierra.storage;
 
-import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;

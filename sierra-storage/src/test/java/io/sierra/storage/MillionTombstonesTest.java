@@ -4,7 +4,7 @@ import static io.sierra.storage.TombstoneFixture.AMPLE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.TombstoneFixture.Machine;
-import io.sierra.storage.bucket.CompactionCheckpoint;
+import io.sierra.storage.compaction.CompactionCheckpoint;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.ChildJvm;

@@ -2,9 +2,9 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.archive.ArchiveOwnerFile;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
-import io.sierra.storage.bucket.ArchiveOwnerFile;
-import io.sierra.storage.bucket.ColdStorageRoot;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;

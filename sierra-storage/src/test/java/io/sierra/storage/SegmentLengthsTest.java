@@ -2,7 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

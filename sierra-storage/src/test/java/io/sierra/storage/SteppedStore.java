@@ -3,10 +3,10 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,13 +1,13 @@
 package io.sierra.storage;
 
-import io.sierra.storage.bucket.CommitRule;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.engine.BackgroundExecutors;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.engine.StoreEngineEnvironment;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.SaltGenerator;
+import io.sierra.storage.write.CommitRule;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;

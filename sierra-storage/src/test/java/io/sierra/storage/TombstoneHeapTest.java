@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.TombstoneFixture.Machine;
-import io.sierra.storage.bucket.CompactionCheckpoint;
+import io.sierra.storage.compaction.CompactionCheckpoint;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;

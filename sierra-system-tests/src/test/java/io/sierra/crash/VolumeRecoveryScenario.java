@@ -8,7 +8,7 @@ import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.ClusterInfoSection;
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.testing.LoadAwareDeadline;
 import java.io.File;

@@ -2,13 +2,13 @@ package io.sierra.backup.restore;
 
 import io.sierra.backup.BackupListener;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.archive.BucketArchiver;
+import io.sierra.storage.archive.ColdFiles;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.ColdFiles;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.engine.Archiver;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;

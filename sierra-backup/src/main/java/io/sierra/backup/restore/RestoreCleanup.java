@@ -1,8 +1,8 @@
 package io.sierra.backup.restore;
 
 import io.sierra.backup.RemovedEntriesFile;
-import io.sierra.storage.bucket.ArchiveOwnershipTransferMarker;
-import io.sierra.storage.bucket.ColdFiles;
+import io.sierra.storage.archive.ArchiveOwnershipTransferMarker;
+import io.sierra.storage.archive.ColdFiles;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;

@@ -1,7 +1,7 @@
 package io.sierra.backup.restore;
 
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -5,7 +5,7 @@ import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.SegmentContentHints;
 import io.sierra.backup.SegmentCopier;
-import io.sierra.storage.bucket.ColdFiles;
+import io.sierra.storage.archive.ColdFiles;
 import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.bucket.UnopenedBucket;
 import io.sierra.storage.clone.RestoredSegmentChecksums;

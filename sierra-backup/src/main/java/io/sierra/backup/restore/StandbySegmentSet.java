@@ -2,9 +2,9 @@ package io.sierra.backup.restore;
 
 import io.sierra.backup.BackupManifest;
 import io.sierra.backup.BackupManifest.SegmentCopy;
-import io.sierra.storage.bucket.ColdFileListing;
-import io.sierra.storage.bucket.SegmentCompressor;
+import io.sierra.storage.archive.ColdFileListing;
 import io.sierra.storage.bucket.StandbySegmentRecord;
+import io.sierra.storage.compaction.SegmentCompressor;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.BackupDirectoryLayout;

@@ -21,7 +21,7 @@ import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStore;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;

@@ -11,7 +11,7 @@ import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.TestStore;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;

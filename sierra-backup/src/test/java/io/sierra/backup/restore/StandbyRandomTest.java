@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.backup.ExpiryBackupRestoreTest;
 import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;

@@ -9,7 +9,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketReopener;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.PartitionRemoval;
-import io.sierra.storage.bucket.ReplicaCatchUpReader;
+import io.sierra.storage.catchup.ReplicaCatchUpReader;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.TimeSlice;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;

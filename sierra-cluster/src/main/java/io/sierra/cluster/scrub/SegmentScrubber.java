@@ -1,7 +1,6 @@
 package io.sierra.cluster.scrub;
 
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.SyncedLogPosition;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreCheckFinding;
 import io.sierra.storage.check.StoreCheckFinding.Kind;
@@ -15,6 +14,7 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.write.SyncedLogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.CloneFixture;
-import io.sierra.storage.bucket.CommitRule;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingContext;
 import io.sierra.storage.healing.HealingDonors;
 import io.sierra.storage.healing.HealingEntryDonor;
 import io.sierra.storage.healing.HealingOptions;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.write.CommitRule;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

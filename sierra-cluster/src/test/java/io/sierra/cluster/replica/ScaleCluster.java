@@ -16,7 +16,7 @@ import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

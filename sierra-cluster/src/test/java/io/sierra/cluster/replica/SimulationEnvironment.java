@@ -7,7 +7,7 @@ import io.sierra.cluster.sim.VirtualTimeScheduler;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;

@@ -10,7 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.bucket.CompressionStatus;
+import io.sierra.storage.compaction.CompressionStatus;
 import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.deadline.DeadlineStatus;
 import io.sierra.storage.healing.HealingStatus;

@@ -3,7 +3,7 @@ package io.sierra.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.agent.SyncPolicy;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.storage.bucket.BackPressureCounts;
+import io.sierra.storage.write.BackPressureCounts;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -20,7 +20,7 @@ import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.SystemTest;

@@ -1,6 +1,5 @@
 package io.sierra.storage.archive;
 
-import io.sierra.storage.bucket.ColdStorageRoot;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

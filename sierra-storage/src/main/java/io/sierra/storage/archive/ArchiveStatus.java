@@ -33,7 +33,7 @@ public record ArchiveStatus(
         return directory.isEmpty() ? "off" : dueSegments > 0 ? "moving" : "ok";
     }
 
-    ArchiveStatus with(String newProblem) {
+    public ArchiveStatus with(String newProblem) {
         return new ArchiveStatus(
                 directory,
                 archivedSegments,
@@ -44,7 +44,7 @@ public record ArchiveStatus(
                 newProblem);
     }
 
-    ArchiveStatus withDue(int segments) {
+    public ArchiveStatus withDue(int segments) {
         return new ArchiveStatus(
                 directory,
                 archivedSegments,
@@ -58,7 +58,7 @@ public record ArchiveStatus(
     /**
      * Returns the status after one due segment has moved, possibly compressed since it was counted.
      */
-    ArchiveStatus afterMove(long countedBytes, long lengthBytes) {
+    public ArchiveStatus afterMove(long countedBytes, long lengthBytes) {
         return new ArchiveStatus(
                 directory,
                 archivedSegments + 1,

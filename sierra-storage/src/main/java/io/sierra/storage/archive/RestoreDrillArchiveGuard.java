@@ -1,6 +1,5 @@
 package io.sierra.storage.archive;
 
-import io.sierra.storage.bucket.ArchiveOwnerFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.CloneId;

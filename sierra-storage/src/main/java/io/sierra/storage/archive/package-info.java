@@ -6,4 +6,5 @@
 @NullMarked
 package io.sierra.storage.archive;
 
+import io.sierra.storage.engine.Archiver;
 import org.jspecify.annotations.NullMarked;

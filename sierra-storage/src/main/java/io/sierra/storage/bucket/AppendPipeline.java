@@ -5,9 +5,11 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.archive.ArchiveFrameFetcher;
 import io.sierra.storage.bucket.BucketStore.Leader;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.write.ReservedSpaceWriteKind;
 import java.io.IOException;
 import java.util.List;
 

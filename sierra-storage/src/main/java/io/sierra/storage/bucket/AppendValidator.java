@@ -15,6 +15,7 @@ import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.write.FormatFeatureGate;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

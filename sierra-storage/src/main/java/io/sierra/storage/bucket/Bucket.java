@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.compaction.TombstoneOverflowQueue;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.DeadlineScheduler;
@@ -8,10 +9,12 @@ import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.MappedPageGuard;
 import io.sierra.storage.io.StorageUnavailableException;
+import io.sierra.storage.log.PartitionLog;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.Watermark;
+import io.sierra.storage.write.BackPressureCounts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

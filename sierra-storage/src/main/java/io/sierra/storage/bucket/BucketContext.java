@@ -3,6 +3,8 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.resources.DiskSpaceGate;
 import io.sierra.storage.resources.TombstoneHeapBudget;
+import io.sierra.storage.write.BucketFiles;
+import io.sierra.storage.write.CommitRule;
 import java.util.random.RandomGenerator;
 
 /**

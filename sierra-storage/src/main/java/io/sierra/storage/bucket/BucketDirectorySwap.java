@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.archive.ArchiveIntentLog;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.PathRemappingDevice;
 import io.sierra.storage.segment.SegmentId;

@@ -11,6 +11,7 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.archive.ArchiveFrameFetcher;
 import io.sierra.storage.bucket.BucketStore.Leader;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.compaction.CompactionProgress;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,14 +1,22 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.archive.BucketArchiver;
 import io.sierra.storage.catalogue.Catalogue;
+import io.sierra.storage.catchup.SegmentEntryIndex;
+import io.sierra.storage.compaction.TombstonedEventLocator;
 import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.log.PartitionLog;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.write.BucketFiles;
+import io.sierra.storage.write.SegmentPreallocator;
+import io.sierra.storage.write.SegmentRollPolicy;
+import io.sierra.storage.write.SyncedLogPosition;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
+import io.sierra.storage.write.BucketFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.NavigableSet;

@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.log.PartitionLog;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicBoolean;

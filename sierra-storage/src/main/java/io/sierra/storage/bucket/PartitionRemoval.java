@@ -1,9 +1,11 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.compaction.CompactionCheckpoint;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.FileDescriptorExhaustionBackoff;
+import io.sierra.storage.write.BucketFiles;
 import java.io.IOException;
 import java.util.Set;
 import java.util.TreeSet;

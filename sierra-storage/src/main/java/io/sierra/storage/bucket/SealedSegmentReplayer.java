@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.catchup.SegmentEntryIndex;
 import io.sierra.storage.index.IndexInputSink;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.index.SegmentEventSource;
@@ -7,6 +8,7 @@ import io.sierra.storage.index.SegmentPart;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.PartitionLog;
 import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.meta.FormatFeatures;
@@ -19,6 +21,7 @@ import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
+import io.sierra.storage.write.BucketFiles;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;

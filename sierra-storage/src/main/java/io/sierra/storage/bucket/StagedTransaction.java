@@ -12,6 +12,7 @@ import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.log.UncommittedEntry;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.write.FormatFeatureGate;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.sierra.storage.archive.BucketArchiver;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileChecksum;

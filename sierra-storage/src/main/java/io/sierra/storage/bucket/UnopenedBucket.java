@@ -1,6 +1,10 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.SystemStreams;
+import io.sierra.storage.archive.ArchiveIntentLog;
+import io.sierra.storage.archive.BucketArchiver;
+import io.sierra.storage.catchup.SegmentEntryIndex;
+import io.sierra.storage.compaction.SegmentCompressor;
 import io.sierra.storage.index.StreamKey;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;

@@ -15,4 +15,6 @@
 @NullMarked
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.archive.BucketArchiver;
+import io.sierra.storage.compaction.SegmentCompressor;
 import org.jspecify.annotations.NullMarked;

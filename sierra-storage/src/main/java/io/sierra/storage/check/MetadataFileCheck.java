@@ -2,7 +2,7 @@ package io.sierra.storage.check;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.storage.bucket.ArchiveIntentLog;
+import io.sierra.storage.archive.ArchiveIntentLog;
 import io.sierra.storage.io.ChecksummedFile;
 import io.sierra.storage.io.CorruptFileException;
 import io.sierra.storage.io.Device;

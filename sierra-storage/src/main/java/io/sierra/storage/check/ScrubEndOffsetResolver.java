@@ -1,8 +1,8 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.bucket.SyncedLogPosition;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.write.SyncedLogPosition;
 import java.io.IOException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.bucket.SyncedLogPosition;
 import io.sierra.storage.index.TemporarySegmentIndex;
 import io.sierra.storage.io.ScratchDirectory;
 import io.sierra.storage.resources.HeapBudgetPlan;
+import io.sierra.storage.write.SyncedLogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

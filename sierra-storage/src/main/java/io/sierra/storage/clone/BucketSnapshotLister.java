@@ -1,7 +1,7 @@
 package io.sierra.storage.clone;
 
+import io.sierra.storage.archive.BucketArchiver;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketArchiver;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.bucket.HealableBucket.OpenSegment;
 import io.sierra.storage.engine.StoreEngine;

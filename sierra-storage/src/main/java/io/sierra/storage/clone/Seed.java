@@ -1,7 +1,7 @@
 package io.sierra.storage.clone;
 
+import io.sierra.storage.archive.ColdFiles;
 import io.sierra.storage.bucket.BucketDirectorySwap;
-import io.sierra.storage.bucket.ColdFiles;
 import io.sierra.storage.bucket.StandbySegmentRecord;
 import io.sierra.storage.index.OfflineIndexFileManager;
 import io.sierra.storage.io.Device;

@@ -2,8 +2,8 @@ package io.sierra.storage.engine;
 
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.CompressionStatus;
-import io.sierra.storage.bucket.SegmentCompressor;
+import io.sierra.storage.compaction.CompressionStatus;
+import io.sierra.storage.compaction.SegmentCompressor;
 import io.sierra.storage.concurrent.PeriodicTask;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.concurrent.ThreadPriorityLowerer;

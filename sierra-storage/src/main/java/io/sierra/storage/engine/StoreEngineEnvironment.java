@@ -1,8 +1,8 @@
 package io.sierra.storage.engine;
 
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.bucket.SegmentSizeThresholds;
 import io.sierra.storage.segment.SaltGenerator;
+import io.sierra.storage.write.SegmentSizeThresholds;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;

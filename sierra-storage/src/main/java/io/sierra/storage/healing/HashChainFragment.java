@@ -1,6 +1,6 @@
 package io.sierra.storage.healing;
 
-import io.sierra.storage.bucket.LogEntryOffsetIndex;
+import io.sierra.storage.catchup.LogEntryOffsetIndex;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import java.util.List;

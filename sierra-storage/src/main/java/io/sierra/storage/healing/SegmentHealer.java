@@ -1,6 +1,5 @@
 package io.sierra.storage.healing;
 
-import io.sierra.storage.bucket.FormatFeatureGate;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.healing.HealingPatch.Boundary;
@@ -18,6 +17,7 @@ import io.sierra.storage.segment.SegmentCheckpoint.Position;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
+import io.sierra.storage.write.FormatFeatureGate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

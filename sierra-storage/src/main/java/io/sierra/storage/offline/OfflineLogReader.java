@@ -1,8 +1,8 @@
 package io.sierra.storage.offline;
 
-import io.sierra.storage.bucket.CompactionCheckpoint;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.compaction.CompactionCheckpoint;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TombstoneSet;
 import io.sierra.storage.index.StreamEventCountReader;

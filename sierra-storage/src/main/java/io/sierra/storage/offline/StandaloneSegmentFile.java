@@ -1,6 +1,6 @@
 package io.sierra.storage.offline;
 
-import io.sierra.storage.bucket.ArchiveOwnerFile;
+import io.sierra.storage.archive.ArchiveOwnerFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;

@@ -3,7 +3,7 @@ package io.sierra.storage.clone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.TestOptions;
-import io.sierra.storage.bucket.ArchiveOwnerFile;
+import io.sierra.storage.archive.ArchiveOwnerFile;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;

@@ -6,7 +6,7 @@ import io.sierra.server.config.HostEnvironment;
 import io.sierra.server.config.ServerConfig;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.config.SettingsLoader;
-import io.sierra.storage.bucket.ArchiveGracePeriod;
+import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.FileOwnership;
 import io.sierra.tools.CommandFailedException;

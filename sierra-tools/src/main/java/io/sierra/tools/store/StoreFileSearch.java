@@ -1,6 +1,6 @@
 package io.sierra.tools.store;
 
-import io.sierra.storage.bucket.ArchiveIntentLog;
+import io.sierra.storage.archive.ArchiveIntentLog;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;

@@ -10,7 +10,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
-import io.sierra.storage.bucket.ColdStorageRoot;
+import io.sierra.storage.archive.ColdStorageRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
