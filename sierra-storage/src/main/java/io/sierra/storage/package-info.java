@@ -9,9 +9,9 @@
  * checksummed records that usually hold one transaction each. Events are deleted by appending a
  * <i>tombstone</i>, which compaction later applies to the files.
  *
- * <p>An append passes through {@code io.sierra.storage.agent} and {@code io.sierra.storage.bucket}.
- * A read passes through {@code io.sierra.storage.read} and {@code io.sierra.storage.index}. The
- * file format is in {@code io.sierra.storage.segment}.
+ * <p>An append passes through {@code io.sierra.storage.agent}, {@code io.sierra.storage.bucket} and
+ * {@code io.sierra.storage.write}. A read passes through {@code io.sierra.storage.read} and {@code
+ * io.sierra.storage.index}. The file format is in {@code io.sierra.storage.segment}.
  */
 @NullMarked
 package io.sierra.storage;
