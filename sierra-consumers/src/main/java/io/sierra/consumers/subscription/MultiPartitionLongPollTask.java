@@ -5,65 +5,33 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a blocking read ({@link MultiPartitionLongPoll}) again after each commit, until the read has
- * a result or is cancelled. While waiting, the task holds no thread.
+ * a result or is cancelled.
  */
-final class MultiPartitionLongPollTask extends CoalescingTask implements LongPollHandle {
+final class MultiPartitionLongPollTask extends LongPoll {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private enum State {
-        MAY_WAIT,
-        MUST_NOT_WAIT,
-        /** Completed or cancelled, whichever happened first. */
-        ENDED
-    }
-
     private final MultiPartitionLongPoll read;
-    private final SubscriptionContext owner;
-    private final StalenessGuard guard;
+    private final int[] partitionIds;
     private final StoreCommitNotifier commits;
-    private final AtomicReference<State> state;
-    private final Runnable resume = this::signal;
-
     private @Nullable Future<?> retryTimer;
-    private boolean isWatching;
-    private boolean isClosed;
 
     MultiPartitionLongPollTask(
             MultiPartitionLongPoll read,
+            int[] partitionIds,
             boolean mayWait,
             StalenessGuard guard,
             SubscriptionContext owner,
             StoreCommitNotifier commits,
-            Executor executor) {
-        super(executor, owner.archiveThreads());
+            Function<int[], Executor> threads) {
+        super(mayWait, guard, owner, threads);
         this.read = read;
-        this.guard = guard;
-        this.owner = owner;
+        this.partitionIds = partitionIds;
         this.commits = commits;
-        this.state = new AtomicReference<>(mayWait ? State.MAY_WAIT : State.MUST_NOT_WAIT);
-    }
-
-    @Override
-    public void start() {
-        signal();
-    }
-
-    @Override
-    public void endWait() {
-        state.compareAndSet(State.MAY_WAIT, State.MUST_NOT_WAIT);
-        signal();
-    }
-
-    @Override
-    public boolean cancel() {
-        boolean isFirst = state.getAndSet(State.ENDED) != State.ENDED;
-        signal();
-        return isFirst;
     }
 
     @Override
@@ -72,57 +40,54 @@ final class MultiPartitionLongPollTask extends CoalescingTask implements LongPol
     }
 
     @Override
-    protected void work() {
-        if (state.get() == State.ENDED) {
-            close(read::onCancelled);
-            return;
-        }
-        Failure cutOff = guard.cutOffFailure();
-        if (cutOff != null) {
-            end(() -> read.onFailure(cutOff));
-            return;
-        }
-        try {
-            read(this::attempt);
-        } catch (IOException | RuntimeException | Error e) {
-            Failure failure = LongPollErrorMapper.of(e);
-            end(() -> read.onFailure(failure));
-        }
+    int[] partitionIds() {
+        return partitionIds;
     }
 
-    private void attempt() throws IOException {
-        boolean mayWait = state.get() == State.MAY_WAIT;
+    @Override
+    void attempt() throws IOException {
+        boolean mayWait = mayWait();
         switch (read.attempt(owner.reader(), mayWait, resume)) {
-            case DONE -> end(read::onEnd);
-            case UNFINISHED -> signal();
+            case DONE -> end(/* failure= */ null);
+            case UNFINISHED -> resume.run();
             case RETRY_SOON -> {
                 cancelRetry();
                 retryTimer = owner.signalAfter(RETRY_NANOS, resume);
             }
             case WAITING -> {
-                if (mayWait && !isWatching) {
-                    isWatching = true;
-                    commits.add(resume);
-                    guard.watch(resume);
-                    read.onWaiting();
-                    signal(); // a commit may have preceded the registration
+                if (mayWait && !isWatching()) {
+                    startWatching();
+                    resume.run();
                 }
             }
         }
     }
 
-    private void end(Runnable notification) {
-        close(state.getAndSet(State.ENDED) == State.ENDED ? read::onCancelled : notification);
+    @Override
+    void watch() {
+        commits.add(resume);
+        read.onWaiting();
     }
 
-    private void close(Runnable notification) {
-        if (!isClosed) {
-            isClosed = true;
-            commits.remove(resume);
-            guard.unwatch(resume);
-            cancelRetry();
-            notification.run();
-        }
+    @Override
+    void release() {
+        commits.remove(resume);
+        cancelRetry();
+    }
+
+    @Override
+    void onEnd() {
+        read.onEnd();
+    }
+
+    @Override
+    void onFailure(Failure failure) {
+        read.onFailure(failure);
+    }
+
+    @Override
+    void onCancelled() {
+        read.onCancelled();
     }
 
     private void cancelRetry() {

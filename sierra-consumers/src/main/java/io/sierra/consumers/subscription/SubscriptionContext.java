@@ -31,10 +31,10 @@ interface SubscriptionContext {
 
     void onEnded(Subscription subscription);
 
-    void onEnded(LongPoll poll);
+    void onPollEnded(int sourceCount);
 
     /** Called when a poll starts or stops waiting for events. */
-    void onWaiting(LongPoll poll, boolean waits);
+    void onWaiting(boolean waits);
 
     /** Schedules a non-blocking task; returns its future, or null after shutdown. */
     @Nullable Future<?> signalAfter(long nanos, Runnable task);

@@ -333,26 +333,24 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
             boolean reportsPositions,
             StalenessGuard guard,
             LongPollListener listener) {
-        LongPoll poll =
-                new LongPoll(
-                        read,
-                        filter,
-                        search,
-                        command.count(),
-                        command.blockMillis() != Poll.NO_WAIT,
-                        reportsPositions,
-                        listener,
-                        guard,
-                        owner,
-                        this::threadsFor);
-        sources.addAndGet(poll.sourceCount());
-        return poll;
+        sources.addAndGet(read.size());
+        return new CursorLongPoll(
+                read,
+                filter,
+                search,
+                command.count(),
+                command.blockMillis() != Poll.NO_WAIT,
+                reportsPositions,
+                listener,
+                guard,
+                owner,
+                this::threadsFor);
     }
 
     /** Creates a poll of the whole store. The caller handles the timeout. */
-    public LongPollHandle open(MultiPartitionLongPoll read, boolean mayWait, StalenessGuard guard) {
-        Executor executor = task -> threadsFor(allPartitionIds).execute(task);
-        return new MultiPartitionLongPollTask(read, mayWait, guard, owner, commits, executor);
+    public LongPoll open(MultiPartitionLongPoll read, boolean mayWait, StalenessGuard guard) {
+        return new MultiPartitionLongPollTask(
+                read, allPartitionIds, mayWait, guard, owner, commits, this::threadsFor);
     }
 
     /** Resolves the start sequences of a partition subscription, indexed by partition id. */
@@ -541,12 +539,12 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         }
 
         @Override
-        public void onEnded(LongPoll poll) {
-            sources.addAndGet(-poll.sourceCount());
+        public void onPollEnded(int sourceCount) {
+            sources.addAndGet(-sourceCount);
         }
 
         @Override
-        public void onWaiting(LongPoll poll, boolean waits) {
+        public void onWaiting(boolean waits) {
             waitingPolls.addAndGet(waits ? 1 : -1);
         }
 

@@ -143,12 +143,12 @@ final class SubscriptionTest {
         }
 
         @Override
-        public void onEnded(LongPoll poll) {
+        public void onPollEnded(int sourceCount) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public void onWaiting(LongPoll poll, boolean waits) {
+        public void onWaiting(boolean waits) {
             throw new UnsupportedOperationException();
         }
 

@@ -1,6 +1,6 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.consumers.subscription.LongPollHandle;
+import io.sierra.consumers.subscription.LongPoll;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
@@ -39,7 +39,7 @@ final class FeedCommand implements ServerCommand {
                 arguments.member() == null
                         ? new FeedPoll(arguments, client)
                         : new ConsumerGroupFeedPoll(arguments, client);
-        LongPollHandle control =
+        LongPoll control =
                 client.subscriptions().open(poll, arguments.mayBlock(), client.stalenessGuard());
         ClientPoll.of(client).startWithLimit(control, poll, arguments.blockMillis());
     }

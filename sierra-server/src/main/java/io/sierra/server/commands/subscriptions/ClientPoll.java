@@ -4,7 +4,6 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.sierra.cluster.Node;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.LongPoll;
-import io.sierra.consumers.subscription.LongPollHandle;
 import io.sierra.consumers.subscription.LongPollTextFilter;
 import io.sierra.consumers.subscription.StartVersionFinder;
 import io.sierra.protocol.command.Command.Poll;
@@ -47,7 +46,7 @@ public final class ClientPoll implements ClientCommandState {
     private final CommandDispatcher client;
     private final int maxBlockMillis;
     private @Nullable LongPollReply pending;
-    private @Nullable LongPollHandle poll;
+    private @Nullable LongPoll poll;
 
     /** The memory of the stream ids and event names of {@link #poll}. */
     private long requestBytes;
@@ -149,7 +148,7 @@ public final class ClientPoll implements ClientCommandState {
     }
 
     /** Starts a poll that waits for at most {@code limits.max_block_ms}. */
-    public void startWithLimit(LongPollHandle opened, LongPollReply reply, long blockMillis) {
+    public void startWithLimit(LongPoll opened, LongPollReply reply, long blockMillis) {
         start(
                 opened,
                 reply,
@@ -216,7 +215,7 @@ public final class ClientPoll implements ClientCommandState {
                 fields);
     }
 
-    private void start(LongPollHandle opened, LongPollReply reply, long waitMillis) {
+    private void start(LongPoll opened, LongPollReply reply, long waitMillis) {
         reply.whenAnswered(this::onDone);
         pending = reply;
         requestBytes = client.connection().requestBytes();
@@ -240,7 +239,7 @@ public final class ClientPoll implements ClientCommandState {
 
     @Override
     public long heldBytes() {
-        LongPollHandle current = poll;
+        LongPoll current = poll;
         return current == null ? 0 : current.heldBytes() + requestBytes;
     }
 
@@ -256,7 +255,7 @@ public final class ClientPoll implements ClientCommandState {
 
     @Override
     public void endWait() {
-        LongPollHandle current = poll;
+        LongPoll current = poll;
         if (current != null) {
             current.endWait();
         }
@@ -264,7 +263,7 @@ public final class ClientPoll implements ClientCommandState {
 
     /** Cancels any in-flight poll, replying with {@code reason} unless that is null. */
     public void cancel(@Nullable Failure reason) {
-        LongPollHandle current = poll;
+        LongPoll current = poll;
         if (current == null || !current.cancel()) {
             // No poll is in flight, or its reply is already on the way.
             return;
