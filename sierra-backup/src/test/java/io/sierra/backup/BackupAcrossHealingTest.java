@@ -1,6 +1,6 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,13 +9,13 @@ import io.sierra.backup.repair.RepairPlan;
 import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.backup.restore.DirectRestore;
 import io.sierra.backup.restore.RestoreSettings;
-import io.sierra.storage.HealingCluster;
-import io.sierra.storage.HealingNode;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.testing.HealingCluster;
+import io.sierra.storage.testing.HealingNode;
+import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;

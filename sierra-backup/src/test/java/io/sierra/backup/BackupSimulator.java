@@ -1,6 +1,6 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.repair.RepairExecutor;
@@ -11,13 +11,7 @@ import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.backup.restore.TombstoneLimit;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.FrameScanner;
-import io.sierra.storage.ManuallySteppedExecutors;
-import io.sierra.storage.RestoreModel;
-import io.sierra.storage.SimulationTrace;
-import io.sierra.storage.StoreModel;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.StoredEvent;
 import io.sierra.storage.TestStores;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
@@ -26,6 +20,12 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.testing.FrameScanner;
+import io.sierra.storage.testing.ManuallySteppedExecutors;
+import io.sierra.storage.testing.RestoreModel;
+import io.sierra.storage.testing.SimulationTrace;
+import io.sierra.storage.testing.StoreModel;
+import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.write.SegmentSizeThresholds;
 import java.io.IOException;
 import java.time.InstantSource;

@@ -1,11 +1,11 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
-import static io.sierra.storage.CompressionFixture.FIRST;
-import static io.sierra.storage.CompressionFixture.PERSON;
-import static io.sierra.storage.CompressionFixture.isCompressed;
-import static io.sierra.storage.CompressionFixture.overwrite;
-import static io.sierra.storage.CompressionFixture.storedBytes;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CompressionFixture.FIRST;
+import static io.sierra.storage.testing.CompressionFixture.PERSON;
+import static io.sierra.storage.testing.CompressionFixture.isCompressed;
+import static io.sierra.storage.testing.CompressionFixture.overwrite;
+import static io.sierra.storage.testing.CompressionFixture.storedBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,14 +15,14 @@ import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.backup.repair.StoreMetadataPatcher;
 import io.sierra.backup.restore.DirectRestore;
 import io.sierra.backup.restore.RestoreSettings;
-import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.CompressionFixture;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.SegmentCompressionTestBase;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.CompressionFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.SegmentCompressionTestBase;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,8 +1,8 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.DeletionFixture.ENDED;
-import static io.sierra.storage.DeletionFixture.KEPT;
-import static io.sierra.storage.DeletionFixture.TRIMMED;
+import static io.sierra.storage.testing.DeletionFixture.ENDED;
+import static io.sierra.storage.testing.DeletionFixture.KEPT;
+import static io.sierra.storage.testing.DeletionFixture.TRIMMED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,18 +15,18 @@ import io.sierra.backup.restore.RestoreResult;
 import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DeletionFixture.State;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DeletionFixture.State;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;

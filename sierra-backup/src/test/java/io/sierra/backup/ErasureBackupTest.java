@@ -1,6 +1,6 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.repair.RepairExecutor;
@@ -8,17 +8,17 @@ import io.sierra.backup.repair.RepairPlan;
 import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.backup.restore.DirectRestore;
 import io.sierra.backup.restore.RestoreSettings;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.EventErasureTestBase;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.EventErasureTestBase;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,13 +12,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.TestOptions;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreCheckFinding;
 import io.sierra.storage.check.StoreCheckListener;
@@ -27,6 +22,11 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestOptions;
+import io.sierra.storage.testing.TestStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

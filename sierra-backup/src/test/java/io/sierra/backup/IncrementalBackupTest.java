@@ -1,17 +1,12 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.backup.BackupManifest.SegmentCopy;
 import io.sierra.backup.repair.StoreMetadataPatcher;
 import io.sierra.backup.restore.DirectRestore;
-import io.sierra.storage.ArchiveFixture;
-import io.sierra.storage.CompressionFixture;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.StoredEvent;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -20,6 +15,11 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.ArchiveFixture;
+import io.sierra.storage.testing.CompressionFixture;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.StoredEvent;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;

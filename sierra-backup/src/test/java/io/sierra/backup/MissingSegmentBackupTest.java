@@ -3,14 +3,14 @@ package io.sierra.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.MissingSegmentTestBase;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.check.StoreCheckFinding;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.stats.StatsReader;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.MissingSegmentTestBase;
+import io.sierra.storage.testing.TestStore;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -3,11 +3,11 @@ package io.sierra.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.restore.DirectRestore;
-import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.OldStoreCompatibilityTestBase;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.OldStoreCompatibilityTestBase;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;

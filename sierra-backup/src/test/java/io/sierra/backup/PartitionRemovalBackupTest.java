@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.backup.restore.DirectRestore;
-import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.PartitionRemovalTestBase;
 import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.PartitionRemovalTestBase;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

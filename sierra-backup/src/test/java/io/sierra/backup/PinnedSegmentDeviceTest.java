@@ -2,9 +2,9 @@ package io.sierra.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.CompressionFixture;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.testing.CompressionFixture;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

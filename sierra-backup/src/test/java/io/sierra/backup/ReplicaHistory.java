@@ -1,7 +1,7 @@
 package io.sierra.backup;
 
-import static io.sierra.storage.DeletionFixture.KEY;
-import static io.sierra.storage.DeletionFixture.OPTIONS;
+import static io.sierra.storage.testing.DeletionFixture.KEY;
+import static io.sierra.storage.testing.DeletionFixture.OPTIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.repair.RepairExecutor;
@@ -10,9 +10,6 @@ import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.FrameScanner;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStores;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.StoreFiles;
@@ -23,6 +20,9 @@ import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.testing.FrameScanner;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestEventFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;

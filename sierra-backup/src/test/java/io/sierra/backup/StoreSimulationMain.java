@@ -1,6 +1,6 @@
 package io.sierra.backup;
 
-import io.sierra.storage.SimulationLauncher;
+import io.sierra.storage.testing.SimulationLauncher;
 import java.util.ArrayList;
 import java.util.List;
 

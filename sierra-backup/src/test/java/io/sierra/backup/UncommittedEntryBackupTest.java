@@ -1,9 +1,9 @@
 package io.sierra.backup;
 
 import static io.sierra.backup.ReplicaHistory.replicaAfter;
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
-import static io.sierra.storage.DeletionFixture.KEY;
-import static io.sierra.storage.DeletionFixture.OPTIONS;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.DeletionFixture.KEY;
+import static io.sierra.storage.testing.DeletionFixture.OPTIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.repair.RepairExecutor;
@@ -14,10 +14,7 @@ import io.sierra.backup.restore.RestoreSettings;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.FrameScanner;
-import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStores;
 import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.bucket.BucketStore;
@@ -29,6 +26,9 @@ import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.FrameScanner;
+import io.sierra.storage.testing.TestEventFactory;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

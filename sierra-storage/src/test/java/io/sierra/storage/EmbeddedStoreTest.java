@@ -20,6 +20,8 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;

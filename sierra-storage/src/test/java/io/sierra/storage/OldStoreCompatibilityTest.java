@@ -7,6 +7,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.OldStoreCompatibilityTestBase;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.ScaledTest;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.restore.RestoreSettings;
-import io.sierra.storage.CatalogueTestBase;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.testing.CatalogueTestBase;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

@@ -2,15 +2,13 @@ package io.sierra.backup.repair;
 
 import static io.sierra.backup.ReplicaHistory.eventsAfter;
 import static io.sierra.backup.ReplicaHistory.replicaAfter;
-import static io.sierra.storage.DeletionFixture.OPTIONS;
+import static io.sierra.storage.testing.DeletionFixture.OPTIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.ReplicaHistory;
 import io.sierra.backup.restore.RestoreSettings;
-import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.FrameScanner;
 import io.sierra.storage.TestStores;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.healing.IntactEventFinder;
@@ -20,6 +18,8 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.SequenceSet;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.FrameScanner;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;

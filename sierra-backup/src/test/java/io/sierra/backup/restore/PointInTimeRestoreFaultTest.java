@@ -1,7 +1,7 @@
 package io.sierra.backup.restore;
 
-import static io.sierra.storage.DeletionFixture.KEPT;
-import static io.sierra.storage.DeletionFixture.TRIMMED;
+import static io.sierra.storage.testing.DeletionFixture.KEPT;
+import static io.sierra.storage.testing.DeletionFixture.TRIMMED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
@@ -13,12 +13,12 @@ import io.sierra.backup.FaultyObjectStore;
 import io.sierra.backup.RecoveryPoints;
 import io.sierra.backup.continuous.ContinuousBackup;
 import io.sierra.backup.continuous.ContinuousBackupOptions;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DeletionFixture.State;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.StoredEvent;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DeletionFixture.State;
+import io.sierra.storage.testing.StoredEvent;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;

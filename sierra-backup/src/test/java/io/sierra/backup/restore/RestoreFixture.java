@@ -1,6 +1,6 @@
 package io.sierra.backup.restore;
 
-import static io.sierra.storage.DeletionFixture.KEPT;
+import static io.sierra.storage.testing.DeletionFixture.KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
@@ -12,13 +12,8 @@ import io.sierra.backup.ExpiryBackupRestoreTest;
 import io.sierra.backup.FaultyObjectStore;
 import io.sierra.backup.continuous.ContinuousBackup;
 import io.sierra.backup.continuous.ContinuousBackupOptions;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DeletionFixture.State;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.io.AtomicFile;
@@ -26,6 +21,11 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.resources.BulkWritePolicy;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DeletionFixture.State;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.backup.restore.RestoreFixture.Layout;
-import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.io.Device;
@@ -19,6 +18,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;

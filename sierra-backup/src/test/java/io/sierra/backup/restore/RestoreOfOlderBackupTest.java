@@ -1,6 +1,6 @@
 package io.sierra.backup.restore;
 
-import static io.sierra.storage.DeletionFixture.KEY;
+import static io.sierra.storage.testing.DeletionFixture.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
@@ -13,19 +13,19 @@ import io.sierra.backup.repair.RepairPlanner;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.FrameScanner;
-import io.sierra.storage.RestoreModel;
-import io.sierra.storage.StoredEvent;
-import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.TestStore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.FrameScanner;
+import io.sierra.storage.testing.RestoreModel;
+import io.sierra.storage.testing.StoredEvent;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

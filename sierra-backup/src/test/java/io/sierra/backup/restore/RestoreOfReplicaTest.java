@@ -1,7 +1,7 @@
 package io.sierra.backup.restore;
 
-import static io.sierra.storage.CheckFindingRecorder.assertVerifies;
-import static io.sierra.storage.DeletionFixture.KEY;
+import static io.sierra.storage.testing.CheckFindingRecorder.assertVerifies;
+import static io.sierra.storage.testing.DeletionFixture.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.Backup;
@@ -12,9 +12,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestStores;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.StoreFiles;
@@ -23,6 +21,8 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.read.NewTombstone;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.TestEventFactory;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.sierra.backup.restore;
 
 import static io.sierra.backup.restore.StandbyFixture.secretOf;
-import static io.sierra.storage.DeletionFixture.KEPT;
+import static io.sierra.storage.testing.DeletionFixture.KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
 import io.sierra.backup.ExpiryBackupRestoreTest;
-import io.sierra.storage.DeletionFixture.State;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.testing.DeletionFixture.State;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.sierra.backup.restore;
 
 import static io.sierra.backup.restore.RestoreFixture.COLD;
-import static io.sierra.storage.DeletionFixture.KEPT;
+import static io.sierra.storage.testing.DeletionFixture.KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.BackupListener;
@@ -15,17 +15,17 @@ import io.sierra.backup.UnreadablePartitionException;
 import io.sierra.backup.continuous.ContinuousBackup;
 import io.sierra.backup.continuous.ContinuousBackupOptions;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.DeletionFixture;
-import io.sierra.storage.DeletionFixture.State;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.DeletionFixture;
+import io.sierra.storage.testing.DeletionFixture.State;
+import io.sierra.storage.testing.TestEventFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,18 +1,18 @@
 package io.sierra.backup.restore;
 
 import static io.sierra.backup.restore.StandbyFixture.secretOf;
-import static io.sierra.storage.DeletionFixture.ENDED;
-import static io.sierra.storage.DeletionFixture.TRIMMED;
+import static io.sierra.storage.testing.DeletionFixture.ENDED;
+import static io.sierra.storage.testing.DeletionFixture.TRIMMED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.backup.ExpiryBackupRestoreTest;
-import io.sierra.storage.DeletionFixture;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.archive.ArchiveGracePeriod;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;

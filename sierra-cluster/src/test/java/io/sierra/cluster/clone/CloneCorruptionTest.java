@@ -4,14 +4,14 @@ import static io.sierra.cluster.clone.CloneCluster.segmentName;
 import static io.sierra.cluster.clone.CloneCluster.segmentPath;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.CloneFixture;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.healing.HealingContext;
 import io.sierra.storage.healing.HealingDonors;
 import io.sierra.storage.healing.HealingEntryDonor;
 import io.sierra.storage.healing.HealingOptions;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.write.CommitRule;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,14 +3,14 @@ package io.sierra.cluster.clone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.sierra.storage.CloneFixture;
-import io.sierra.storage.DiskContentSearcher;
-import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.clone.CloneStagingDirectory;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CloneFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
+import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import java.io.IOException;

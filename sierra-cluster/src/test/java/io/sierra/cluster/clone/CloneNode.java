@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.partition.Member;
-import io.sierra.storage.CheckFindingRecorder;
-import io.sierra.storage.CloneFixture;
 import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.clone.CloneStagingDirectory;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CheckFindingRecorder;
+import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.write.CommitRule;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.sierra.cluster.clone.SeedFixture.Storage;
 import io.sierra.cluster.routing.MessageReader;
-import io.sierra.storage.CloneFixture;
-import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.bucket.BucketDirectorySwap;
 import io.sierra.storage.clone.RestoredSegmentChecksums;
 import io.sierra.storage.clone.Seed;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.testing.CloneFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -4,12 +4,12 @@ import static io.sierra.cluster.clone.CloneCluster.segmentName;
 import static io.sierra.cluster.clone.CloneCluster.segmentPath;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.CloneFixture;
-import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.clone.BucketFileSnapshot;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CloneFixture;
+import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationTrace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

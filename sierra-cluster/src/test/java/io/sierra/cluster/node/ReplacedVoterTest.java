@@ -3,8 +3,8 @@ package io.sierra.cluster.node;
 import static io.sierra.cluster.node.SimulatedSite.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.FormatFeatures;
@@ -13,6 +12,7 @@ import io.sierra.storage.meta.RestoreOrigin;
 import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
+import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;

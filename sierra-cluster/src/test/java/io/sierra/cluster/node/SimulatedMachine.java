@@ -3,11 +3,11 @@ package io.sierra.cluster.node;
 import static io.sierra.cluster.node.SimulatedSite.SECOND;
 
 import io.sierra.cluster.membership.NodeIdentity;
-import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.clone.CloneInstaller;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.ManuallySteppedReplica;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;

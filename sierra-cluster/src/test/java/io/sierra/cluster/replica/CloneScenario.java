@@ -3,12 +3,12 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
-import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.StoreCheckFinding;
 import io.sierra.storage.clone.CloneStagingDirectory;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.CheckFindingRecorder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;

@@ -2,9 +2,9 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.node.MembershipSimulation;
 import io.sierra.cluster.sim.ReplicationSimulation;
-import io.sierra.storage.Simulation;
-import io.sierra.storage.SimulationLauncher;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.Simulation;
+import io.sierra.storage.testing.SimulationLauncher;
+import io.sierra.storage.testing.SimulationTrace;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

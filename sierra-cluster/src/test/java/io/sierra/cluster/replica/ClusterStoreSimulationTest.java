@@ -3,8 +3,8 @@ package io.sierra.cluster.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.node.MembershipSimulation;
-import io.sierra.storage.SimulationRun;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationRun;
+import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;

@@ -2,9 +2,9 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Member;
 import io.sierra.protocol.id.EventId;
-import io.sierra.storage.StoredEvent;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.testing.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,7 +2,6 @@ package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 
-import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.StoreCheckFinding;
@@ -17,6 +16,7 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentCheckpoint;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.segment.ValidFrameFinder;
+import io.sierra.storage.testing.CheckFindingRecorder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

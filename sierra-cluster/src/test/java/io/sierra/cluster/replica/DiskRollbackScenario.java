@@ -4,10 +4,10 @@ import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.status.ClusterStatus.Conflict;
-import io.sierra.storage.StoredEvent;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

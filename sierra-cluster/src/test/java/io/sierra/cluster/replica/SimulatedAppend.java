@@ -8,7 +8,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
-import io.sierra.storage.StoredEvent;
+import io.sierra.storage.testing.StoredEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

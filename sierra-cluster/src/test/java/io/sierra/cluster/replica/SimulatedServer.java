@@ -3,9 +3,9 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.storage.DiskFault;
-import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.testing.DiskFault;
+import io.sierra.storage.testing.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

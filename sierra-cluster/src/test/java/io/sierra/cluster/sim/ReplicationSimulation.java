@@ -8,7 +8,7 @@ import io.sierra.cluster.partition.ReplicationMessage;
 import io.sierra.cluster.partition.TermIndex;
 import io.sierra.cluster.partition.VoterConfiguration;
 import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationTrace;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.sierra.tools.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationTrace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

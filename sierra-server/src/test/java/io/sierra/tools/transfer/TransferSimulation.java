@@ -1,7 +1,7 @@
 package io.sierra.tools.transfer;
 
-import io.sierra.storage.SimulationLauncher;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationLauncher;
+import io.sierra.storage.testing.SimulationTrace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.sierra.tools.transfer;
 
-import io.sierra.storage.SimulationRun;
+import io.sierra.storage.testing.SimulationRun;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;

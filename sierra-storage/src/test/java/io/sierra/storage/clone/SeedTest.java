@@ -2,13 +2,13 @@ package io.sierra.storage.clone;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.TestOptions;
 import io.sierra.storage.archive.ArchiveOwnerFile;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.meta.BackupDirectoryLayout;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.testing.TestOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,16 +1,16 @@
 package io.sierra.storage.read;
 
-import static io.sierra.storage.TestEventFactory.utf8;
+import static io.sierra.storage.testing.TestEventFactory.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.SteppedStore;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.selection.CandidateSequences;
 import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.testing.SteppedStore;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.TestScale;
 import java.io.IOException;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.TestEventFactory;
-import io.sierra.storage.TestOptions;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameDirectory;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestOptions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

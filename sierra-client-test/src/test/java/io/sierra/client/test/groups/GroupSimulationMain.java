@@ -2,8 +2,8 @@ package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.RewritingClassLoader;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.storage.SimulationLauncher;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationLauncher;
+import io.sierra.storage.testing.SimulationTrace;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;

@@ -2,8 +2,8 @@ package io.sierra.client.test.simulation;
 
 import io.sierra.client.test.runtime.RewritingClassLoader;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.storage.SimulationLauncher;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationLauncher;
+import io.sierra.storage.testing.SimulationTrace;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;

@@ -2,8 +2,8 @@ package io.sierra.client.test.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.SimulationRun;
-import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.testing.SimulationRun;
+import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;

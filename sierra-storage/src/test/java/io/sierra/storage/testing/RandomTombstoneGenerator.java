@@ -1,0 +1,93 @@
+package io.sierra.storage.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryTombstoneFactory;
+import io.sierra.storage.read.NewTombstone;
+import java.io.IOException;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Generates every kind of expiry tombstone as a server would, and checks it against the model. */
+public final class RandomTombstoneGenerator {
+    private static final List<Expiry.Prefix> RULES =
+            List.of(
+                    new Expiry.Prefix("", List.of()),
+                    new Expiry.Prefix("stream-1", List.of()),
+                    new Expiry.Prefix("stream-", List.of("stream-0", "stream-2*")));
+
+    private final RandomGenerator random;
+    private final StoreModel model;
+
+    public RandomTombstoneGenerator(RandomGenerator random, StoreModel model) {
+        this.random = random;
+        this.model = model;
+    }
+
+    /** Returns a tombstone for a non-empty partition, or null if it would remove nothing. */
+    public @Nullable NewEvent next(EventReader reader, int partitionId) throws IOException {
+        List<StoredEvent> events = model.eventsIn(partitionId);
+        String name = events.get(random.nextInt(events.size())).streamId();
+        if (name.startsWith("$") || random.nextInt(8) == 0) {
+            return prefix(partitionId, events.size());
+        }
+        List<StoredEvent> stream =
+                events.stream().filter(event -> event.streamId().equals(name)).toList();
+        PartitionKey key = stream.getLast().partitionKey();
+        StreamId id = StreamId.of(name);
+        long watermark = reader.watermark(partitionId);
+        boolean isAll = random.nextInt(3) == 0;
+        long before = isAll ? stream.size() : random.nextInt(stream.size() + 2);
+        NewTombstone order =
+                isAll
+                        ? ExpiryTombstoneFactory.trimAll(
+                                reader,
+                                partitionId,
+                                id,
+                                key,
+                                watermark,
+                                /* id= */ null,
+                                /* user= */ null)
+                        : ExpiryTombstoneFactory.trim(
+                                reader,
+                                partitionId,
+                                id,
+                                key,
+                                watermark,
+                                before,
+                                /* id= */ null,
+                                /* user= */ null);
+        assertThat(order == null ? 0 : order.events())
+                .as("events of %s before %d", name, before)
+                .isEqualTo(
+                        model.liveOf(stream).stream()
+                                .filter(event -> event.streamVersion() < before)
+                                .count());
+        if (order == null) {
+            return null;
+        }
+        assertThat(order.lastVersion()).isEqualTo(Math.min(before, stream.size()) - 1);
+        return order.event();
+    }
+
+    private @Nullable NewEvent prefix(int partitionId, int events) {
+        Expiry.Prefix rule = RULES.get(random.nextInt(RULES.size()));
+        long first =
+                model.tombstonesIn(partitionId).stream()
+                        .filter(order -> rule.equals(order.expiry()))
+                        .mapToLong(order -> order.lastSequence() + 1)
+                        .max()
+                        .orElse(0);
+        long end = random.nextLong(first, events + 1L);
+        return end == first
+                ? null
+                : ExpiryTombstoneFactory.prefix(
+                        partitionId, rule.prefix(), rule.except(), first, end);
+    }
+}
