@@ -18,6 +18,7 @@ import io.sierra.cluster.node.WritePath;
 import io.sierra.cluster.node.WritePath.SharedComponents;
 import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
@@ -102,9 +103,6 @@ public final class LocalNode implements Node {
     /** Cluster-wide partition state; null on a standalone node. */
     private final @Nullable PartitionMetadataCache known;
 
-    /** Reads partitions from other nodes; null on a standalone node. */
-    private final @Nullable RemoteReadManager remote;
-
     /** Runs {@link #endReplicaWait} at most once, and is awaited before the store closes. */
     private final AtomicReference<@Nullable Thread> replicaWaitEnder = new AtomicReference<>();
 
@@ -141,21 +139,16 @@ public final class LocalNode implements Node {
         this.device = device;
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
+        this.ages = new SegmentAges(store, device, clock);
         SharedComponents shared = sharedComponents();
         this.reader = shared == null ? store.reader() : shared.remote().reader();
         this.known = shared == null ? null : shared.remote().known();
-        this.ages = new SegmentAges(store, device, clock);
-        this.remote = shared == null ? null : shared.remote();
-        if (remote != null) {
-            remote.answerAgesBy(ages::agedEnd);
-            remote.answerClockJumpBy(ages.watch()::jumpMillis);
-        }
         this.commits =
                 new CommitPublisher(
                         this::offlineReason,
                         this::availabilityVersion,
                         this::connectivity,
-                        remote == null ? WatchListener.NONE : remote.watched());
+                        shared == null ? WatchListener.NONE : shared.remote().watched());
         this.maintenance = new NodeMaintenance(options, store, device, this::writePath);
         store.onDamage(new CorruptionHandler());
         this.writePath =
@@ -209,7 +202,7 @@ public final class LocalNode implements Node {
                         store::failureOf,
                         transport::send,
                         cluster.patience());
-        return new SharedComponents(cluster, identity, transport, table, partitions);
+        return new SharedComponents(cluster, identity, transport, table, partitions, ages);
     }
 
     /** Stores the identity first, because a replica without one does not start (rule F1). */
@@ -504,8 +497,11 @@ public final class LocalNode implements Node {
 
     @Override
     public long agedEnd(int partitionId, Duration age) throws IOException {
+        ControlService control = writePath.control();
         long end =
-                remote == null ? ages.agedEnd(partitionId, age) : remote.agedEnd(partitionId, age);
+                control == null
+                        ? ages.agedEnd(partitionId, age)
+                        : control.agedEnd(partitionId, age);
         return Math.min(end, reader.watermark(partitionId));
     }
 
@@ -514,10 +510,11 @@ public final class LocalNode implements Node {
         Map<Integer, Long> jumps = new TreeMap<>();
         jumps.put(index(), ages.watch().jumpMillis());
         ClusterStatus status = clusterStatus();
-        if (remote != null && status != null) {
+        ControlService control = writePath.control();
+        if (control != null && status != null) {
             for (ClusterStatus.Member member : status.nodes()) {
                 if (member.isUp() && member.index() != index()) {
-                    jumps.put(member.index(), remote.clockJumpOn(member.index()));
+                    jumps.put(member.index(), control.clockJumpOn(member.index()));
                 }
             }
         }

@@ -1,6 +1,7 @@
 package io.sierra.cluster.consistency;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.RemoteReadManager;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,14 +21,15 @@ public final class VisibilityBroadcast {
     private static final long LOCAL_WAIT_MILLIS = 50;
 
     private final RemoteReadManager remote;
+    private final ControlService control;
     private final CommitVisibilityWaiter visibility;
     private final List<IntConsumer> listeners = new CopyOnWriteArrayList<>();
 
-    /** Registers this object to handle requests from other nodes. */
-    public VisibilityBroadcast(RemoteReadManager remote, CommitVisibilityWaiter visibility) {
+    public VisibilityBroadcast(
+            RemoteReadManager remote, ControlService control, CommitVisibilityWaiter visibility) {
         this.remote = remote;
+        this.control = control;
         this.visibility = visibility;
-        remote.showBy(this::awaitVisibleLocally);
     }
 
     /** See {@link Node#onShow}. */
@@ -38,11 +40,13 @@ public final class VisibilityBroadcast {
     /** See {@link Node#awaitVisibleOnAllNodes}. */
     public void showOn(List<Integer> nodes, int partitionId, long end) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            nodes.forEach(node -> threads.execute(() -> remote.showOn(node, partitionId, end)));
+            nodes.forEach(
+                    node -> threads.execute(() -> control.awaitVisibleOn(node, partitionId, end)));
         }
     }
 
-    private void awaitVisibleLocally(int partitionId, long end) {
+    /** Handles another node's {@link #showOn}. */
+    public void awaitVisibleLocally(int partitionId, long end) {
         CompletableFuture<Boolean> isSeen = new CompletableFuture<>();
         visibility.whenVisible(partitionId, end, () -> isSeen.complete(true));
         if (!isSeen.completeOnTimeout(false, LOCAL_WAIT_MILLIS, TimeUnit.MILLISECONDS).join()) {

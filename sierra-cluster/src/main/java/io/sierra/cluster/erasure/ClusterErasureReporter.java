@@ -1,6 +1,7 @@
 package io.sierra.cluster.erasure;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.MovedPartitionEraser;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.status.NodeErasureStatus;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterErasureReporter {
     private final StoreEngine store;
     private final RemoteReadManager remote;
+    private final ControlService control;
     private final MovedPartitionEraser formerReplicas;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final IntFunction<@Nullable String> stall;
@@ -39,7 +41,7 @@ public final class ClusterErasureReporter {
     private @Nullable Thread fetchThread;
 
     /**
-     * Registers this store to answer progress requests from other nodes.
+     * Creates the reporter of a node.
      *
      * @param latestEnd performs a read-index request for a partition
      * @param stall returns why replication of a partition to this node is stalled, or null
@@ -47,16 +49,17 @@ public final class ClusterErasureReporter {
     public ClusterErasureReporter(
             StoreEngine store,
             RemoteReadManager remote,
+            ControlService control,
             IntFunction<CompletableFuture<Long>> latestEnd,
             IntFunction<@Nullable String> stall,
             BooleanSupplier isCloning) {
         this.store = store;
         this.remote = remote;
+        this.control = control;
         this.formerReplicas = new MovedPartitionEraser(store, remote);
         this.latestEnd = latestEnd;
         this.stall = stall;
         this.isCloning = isCloning;
-        remote.answerErasuresBy(this::localStatus);
     }
 
     /** Fetches tombstones for former replicas in the background. Call from one thread only. */
@@ -80,7 +83,7 @@ public final class ClusterErasureReporter {
             try {
                 all.add(
                         new NodeErasureStatus(
-                                node, remote.erasuresOn(node, ends, streamId), /* problem= */ ""));
+                                node, control.erasuresOn(node, ends, streamId), /* problem= */ ""));
             } catch (IOException e) {
                 all.add(NodeErasureStatus.unknown(node, e));
             }
@@ -105,7 +108,7 @@ public final class ClusterErasureReporter {
     }
 
     /** Returns local erasure progress, once the voted partitions have reached {@code ends}. */
-    private EraseStatus localStatus(Map<Integer, Long> ends, @Nullable StreamId streamId)
+    public EraseStatus localStatus(Map<Integer, Long> ends, @Nullable StreamId streamId)
             throws IOException {
         if (isCloning.getAsBoolean()) {
             throw new IOException(

@@ -118,7 +118,7 @@ public final class HealingService {
         if (in.code() == MessageKinds.HEALING_REQUEST) {
             donorService.onRequest(node, in.int64(), in);
         } else {
-            donors.onReply(in.int64(), in);
+            donors.onReply(node, in.int64(), in);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.cluster.healing;
 
 import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.storage.healing.HealingDonors;
@@ -9,11 +10,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -27,13 +23,12 @@ final class RemoteEntryFetcher implements HealingDonors {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The transport may lose a message, for example while a link is being established. */
-    private static final long RESEND_MILLIS = 500;
+    private static final Duration RESEND_INTERVAL = Duration.ofMillis(500);
 
     private final HealingService.Peers peers;
-    private final PeerMessageSender sender;
+    private final PeerCalls<MessageReader> calls;
     private final long bytesPerSecond;
     private final BooleanSupplier isCancelled;
-    private final Map<Long, BlockingQueue<MessageReader>> awaited = new ConcurrentHashMap<>();
 
     RemoteEntryFetcher(
             HealingService.Peers peers,
@@ -41,7 +36,7 @@ final class RemoteEntryFetcher implements HealingDonors {
             long bytesPerSecond,
             BooleanSupplier isCancelled) {
         this.peers = peers;
-        this.sender = sender;
+        this.calls = new PeerCalls<>(sender);
         this.bytesPerSecond = bytesPerSecond;
         this.isCancelled = isCancelled;
     }
@@ -67,38 +62,25 @@ final class RemoteEntryFetcher implements HealingDonors {
     @Override
     public Reply fetch(int node, Request request) throws IOException {
         long start = System.nanoTime();
-        long number = ThreadLocalRandom.current().nextLong();
-        BlockingQueue<MessageReader> replies = new ArrayBlockingQueue<>(1);
-        awaited.put(number, replies);
-        try {
-
-            Reply reply =
-                    HealingMessages.decodeReply(
-                            exchange(
-                                    node, HealingMessages.encodeRequest(number, request), replies));
-            long bytes = reply.entries().stream().mapToLong(EncodedEntry::lengthBytes).sum();
-            LockSupport.parkNanos(
-                    start + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond - System.nanoTime());
-            return reply;
-        } finally {
-            awaited.remove(number);
-        }
+        Reply reply = HealingMessages.decodeReply(exchange(node, request));
+        long bytes = reply.entries().stream().mapToLong(EncodedEntry::lengthBytes).sum();
+        LockSupport.parkNanos(
+                start + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond - System.nanoTime());
+        return reply;
     }
 
-    private MessageReader exchange(int node, byte[] request, BlockingQueue<MessageReader> replies)
-            throws IOException {
+    private MessageReader exchange(int node, Request request) throws IOException {
         long start = System.nanoTime();
-        try {
+        try (var call =
+                calls.open(node, number -> HealingMessages.encodeRequest(number, request))) {
             while (System.nanoTime() - start < TIMEOUT.toNanos()) {
                 requireDonor(node);
-                var _ = sender.send(node, request.clone());
-                MessageReader reply = replies.poll(RESEND_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = call.send();
+                MessageReader reply = call.await(RESEND_INTERVAL.toNanos());
                 if (reply != null) {
                     return reply;
                 }
             }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
         }
         throw new IOException("no reply within %d seconds".formatted(TIMEOUT.toSeconds()));
     }
@@ -114,10 +96,7 @@ final class RemoteEntryFetcher implements HealingDonors {
     }
 
     /** Any thread. */
-    void onReply(long number, MessageReader in) {
-        BlockingQueue<MessageReader> replies = awaited.get(number);
-        if (replies != null) {
-            var _ = replies.offer(in);
-        }
+    void onReply(int node, long number, MessageReader in) {
+        calls.onReply(node, number, in);
     }
 }

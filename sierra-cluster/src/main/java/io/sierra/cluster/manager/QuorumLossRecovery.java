@@ -11,6 +11,7 @@ import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaManager;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
+import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
@@ -26,10 +27,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -52,7 +51,7 @@ public final class QuorumLossRecovery {
     private final ReplicaManager replicas;
     private final RemoteReadManager remote;
     private final PeerMessageSender sender;
-    private final Map<Long, CompletableFuture<Response>> pending = new ConcurrentHashMap<>();
+    private final PeerCalls<Response> calls;
     private final CompletableFuture<QuorumRecoveryRequest.RewindReceiver> rewindReceiver =
             new CompletableFuture<>();
 
@@ -69,6 +68,7 @@ public final class QuorumLossRecovery {
         this.replicas = replicas;
         this.remote = remote;
         this.sender = sender;
+        this.calls = new PeerCalls<>(sender);
     }
 
     public void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {
@@ -166,14 +166,13 @@ public final class QuorumLossRecovery {
     }
 
     private Response ask(int node, Request request) throws IOException {
-        long id = ThreadLocalRandom.current().nextLong();
-        CompletableFuture<Response> response = new CompletableFuture<>();
-        pending.put(id, response);
-        try {
-            var _ = sender.send(node, new RecoveryMessage(id, request).encode());
-            return await(response, "node " + node);
-        } finally {
-            pending.remove(id);
+        try (var call = calls.open(node, id -> new RecoveryMessage(id, request).encode())) {
+            var _ = call.send();
+            Response response = call.await(TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS));
+            if (response == null) {
+                throw new IOException("node " + node + " does not respond: repeat the recovery");
+            }
+            return response;
         }
     }
 
@@ -182,12 +181,7 @@ public final class QuorumLossRecovery {
             RecoveryMessage message = RecoveryMessage.decode(bytes);
             switch (message.body()) {
                 case RecoveryMessage.Announce(LostDisks disks) -> manager.onLostDisks(disks);
-                case Response response -> {
-                    CompletableFuture<Response> waiting = pending.get(message.id());
-                    if (waiting != null) {
-                        waiting.complete(response);
-                    }
-                }
+                case Response response -> calls.onReply(node, message.id(), response);
                 case Request request ->
                         Thread.startVirtualThread(() -> {
                             var _ =
@@ -227,7 +221,7 @@ public final class QuorumLossRecovery {
         var logs = IntStream.range(0, partitionCount).mapToObj(replicas::report).toList();
         List<Copy> copies = new ArrayList<>();
         for (int id = 0; id < partitionCount; id++) {
-            ReplicaLogSummary log = await(logs.get(id), "the disk").orElse(null);
+            ReplicaLogSummary log = awaitDisk(logs.get(id)).orElse(null);
             Removal removal = remote.known().removed().of(id);
             ReplicaStateSnapshot seen = remote.known().viewOf(id);
             copies.add(
@@ -248,7 +242,7 @@ public final class QuorumLossRecovery {
         }
         for (ForcedVoters forced : request.configurations()) {
             if (forced.voters().getFirst().node() == ownNode) {
-                if (!await(replicas.force(forced), "the disk")) {
+                if (!awaitDisk(replicas.force(forced))) {
                     throw new IOException(
                             "partition %d has changed, or the disk is full: repeat the recovery"
                                     .formatted(forced.partitionId()));
@@ -262,11 +256,11 @@ public final class QuorumLossRecovery {
         }
     }
 
-    private static <T> T await(Future<T> result, String source) throws IOException {
+    private static <T> T awaitDisk(Future<T> result) throws IOException {
         try {
             return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(source + " does not respond: repeat the recovery", e);
+            throw new IOException("the disk does not respond: repeat the recovery", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);

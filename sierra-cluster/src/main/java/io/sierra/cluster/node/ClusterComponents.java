@@ -30,6 +30,7 @@ import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicaLogSummary;
 import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
@@ -43,8 +44,11 @@ import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ReplicaLogGapReport;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.FailFastThreadGroup;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineService;
@@ -52,8 +56,10 @@ import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.FormatFeatures;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +78,7 @@ final class ClusterComponents {
     private static final int BUCKETS_MOVED_AT_ONCE = 2;
 
     final RemoteReadManager remote;
+    final ControlService control;
     final PartitionMetadataCache known;
     final ReplicaManager replicas;
     final AppendRouter router;
@@ -121,6 +128,12 @@ final class ClusterComponents {
         this.known = remote.known();
         known.useClock(runtime.nanoClock());
         this.onBatch = onBatch;
+        this.control =
+                new ControlService(
+                        options.nodeIndex(),
+                        remote,
+                        transport::send,
+                        new ControlHandler(shared.ages()));
 
         // Clones, replication and appends
         shared.table().takeMinimumVotersFrom(this::minimumVoters);
@@ -133,7 +146,7 @@ final class ClusterComponents {
         this.readIndex = newReadIndexClient(shared.table(), replicas, visibility);
         this.snapshots = newSnapshotCoordinator(replicas, readIndex);
         this.erasures = newErasureReporter(readIndex, cloning);
-        this.broadcast = new VisibilityBroadcast(remote, visibility);
+        this.broadcast = new VisibilityBroadcast(remote, control, visibility);
 
         // Failure detection
         this.monitors =
@@ -176,6 +189,7 @@ final class ClusterComponents {
         router.close();
         readIndex.close();
         remote.close();
+        control.close();
         manager.close();
         transport.close();
     }
@@ -284,7 +298,7 @@ final class ClusterComponents {
     private ClusterErasureReporter newErasureReporter(
             ReadIndexClient readIndex, CloneService cloning) {
         return new ClusterErasureReporter(
-                store, remote, readIndex::find, this::stallOf, cloning::mayHoldFiles);
+                store, remote, control, readIndex::find, this::stallOf, cloning::mayHoldFiles);
     }
 
     private QuorumTracker newQuorumTracker(ReplicaStateTable table, PeerHealthMonitors monitors) {
@@ -538,6 +552,35 @@ final class ClusterComponents {
         @Override
         public Future<Optional<ReplicaLogSummary>> localLogOf(int partitionId) {
             return replicas.report(partitionId);
+        }
+    }
+
+    private final class ControlHandler implements ControlService.Handler {
+        private final SegmentAges ages;
+
+        ControlHandler(SegmentAges ages) {
+            this.ages = ages;
+        }
+
+        @Override
+        public EraseStatus erasureProgress(Map<Integer, Long> ends, @Nullable StreamId streamId)
+                throws IOException {
+            return erasures.localStatus(ends, streamId);
+        }
+
+        @Override
+        public void awaitVisible(int partitionId, long end) {
+            broadcast.awaitVisibleLocally(partitionId, end);
+        }
+
+        @Override
+        public long agedEnd(int partitionId, Duration age) throws IOException {
+            return ages.agedEnd(partitionId, age);
+        }
+
+        @Override
+        public long clockJumpMillis() {
+            return ages.watch().jumpMillis();
         }
     }
 

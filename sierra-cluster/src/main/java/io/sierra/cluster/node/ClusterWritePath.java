@@ -14,6 +14,7 @@ import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.ReplicaPlacement;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.partition.FencingReason;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.replica.ReplicaStateTable;
@@ -147,6 +148,11 @@ final class ClusterWritePath implements WritePath {
     @Override
     public UserListTracker userList() {
         return components.monitors.userList();
+    }
+
+    @Override
+    public ControlService control() {
+        return components.control;
     }
 
     @Override

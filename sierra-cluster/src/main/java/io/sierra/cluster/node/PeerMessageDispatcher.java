@@ -1,6 +1,7 @@
 package io.sierra.cluster.node;
 
 import io.sierra.cluster.health.Heartbeat;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.cluster.transport.PeerTransport;
 import java.nio.ByteBuffer;
@@ -47,7 +48,14 @@ final class PeerMessageDispatcher implements PeerTransport.Listener {
                     MessageKinds.SURE,
                     MessageKinds.REFUSED ->
                     components.snapshots.onMessage(node, ByteBuffer.wrap(message));
-            case MessageKinds.METADATA, MessageKinds.READ, MessageKinds.READ_ANSWER ->
+            case MessageKinds.READ -> {
+                if (ControlService.handles(message)) {
+                    components.control.onRequest(node, message);
+                } else {
+                    components.remote.onMessage(node, message);
+                }
+            }
+            case MessageKinds.METADATA, MessageKinds.READ_ANSWER ->
                     components.remote.onMessage(node, message);
             case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
                     components.router.onMessage(node, message);

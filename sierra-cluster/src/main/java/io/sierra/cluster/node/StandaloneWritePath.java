@@ -10,6 +10,7 @@ import io.sierra.cluster.health.UserListTracker;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.partition.FencingReason;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
@@ -198,6 +199,11 @@ public final class StandaloneWritePath implements WritePath {
 
     @Override
     public @Nullable UserListTracker userList() {
+        return null;
+    }
+
+    @Override
+    public @Nullable ControlService control() {
         return null;
     }
 

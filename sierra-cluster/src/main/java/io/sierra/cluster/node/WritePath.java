@@ -14,6 +14,7 @@ import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.TopologyAdmin;
 import io.sierra.cluster.partition.FencingReason;
+import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.RemoteReadManager;
 import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.replica.ReplicaStateTable;
@@ -27,6 +28,7 @@ import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineService;
@@ -56,7 +58,8 @@ public interface WritePath extends AutoCloseable {
             NodeIdentity identity,
             PeerTransport transport,
             ReplicaStateTable table,
-            RemoteReadManager remote) {}
+            RemoteReadManager remote,
+            SegmentAges ages) {}
 
     /**
      * Starts the writer threads of a store and, in a cluster, connects to the other nodes.
@@ -117,6 +120,9 @@ public interface WritePath extends AutoCloseable {
 
     /** See {@link Node#awaitVisibleOnAllNodes}. */
     void awaitVisibleOnAllNodes(int partitionId, long end);
+
+    /** Returns the service for control requests to other nodes; null on a standalone node. */
+    @Nullable ControlService control();
 
     /** See {@link Node#onShow}. */
     void onShow(IntConsumer listener);

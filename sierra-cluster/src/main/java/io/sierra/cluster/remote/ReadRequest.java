@@ -17,11 +17,10 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** A request to read from another node's store. */
 sealed interface ReadRequest {
-    // Codes 1 and 2 are retired.
+    // Codes 1 and 2 are retired, and ControlRequest has others.
     int LAST_VERSION = 3;
     int FIND_EVENT = 4;
     int FIND_STREAM = 5;
@@ -30,13 +29,9 @@ sealed interface ReadRequest {
     int LIST_STREAMS = 8;
     int COUNT_EVENTS = 9;
     int EXPIRED_RANGE = 25;
-    int ERASURES = 10;
-    int SHOW = 15;
     int COUNT_PREFIX = 16;
     int GENERATION_START = 24;
-    int AGED_END = 20;
     int TRIM_HISTORY = 26;
-    int CLOCK_JUMP = 27;
     int SCAN_BATCH = 30;
 
     /** Codes of {@link StreamEvents} and {@link PartitionEvents} with a text filter. */
@@ -65,10 +60,20 @@ sealed interface ReadRequest {
         return IndexQuery.ALL;
     }
 
-    default void writeQuery(MessageWriter out) {
-        for (Set<Integer> terms :
-                List.of(query().names(), query().categories(), query().additional())) {
-            out.list(terms, term -> out.number(Integer.toUnsignedLong(term)));
+    /** Writes the request, and then the longest allowed response and the query if it has them. */
+    default void write(MessageWriter out, int maxEventBytes) {
+        write(out);
+        IndexQuery query = query();
+        if (returnsEvents()) {
+            out.number(maxEventBytes);
+        } else if (!query.isAll()) {
+            out.number(Integer.MAX_VALUE);
+        }
+        if (!query.isAll()) {
+            for (Set<Integer> terms :
+                    List.of(query.names(), query.categories(), query.additional())) {
+                out.list(terms, term -> out.number(Integer.toUnsignedLong(term)));
+            }
         }
     }
 
@@ -185,35 +190,8 @@ sealed interface ReadRequest {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record CountPrefix(List<PartitionBound> parts, byte[] prefix) implements ReadRequest {}
 
-    /** Requests a node's erasure progress for one stream, or for all streams if the id is null. */
-    record ErasureProgress(List<PartitionBound> parts, @Nullable StreamId streamId)
-            implements ReadRequest {}
-
-    /** Asks a node to make a partition visible to its readers up to the given end. */
-    record MakeVisible(PartitionBound part) implements SinglePartition {}
-
-    /**
-     * Requests the end of the sequences that a node has stored for {@code ageMillis}, by its own
-     * clock.
-     */
-    record AgedEnd(int partitionId, long ageMillis) implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of();
-        }
-    }
-
-    /** Requests a node's unconfirmed clock jump in milliseconds; 0 if there is none. */
-    record ClockJump() implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of();
-        }
-    }
-
     default void write(MessageWriter out) {
         switch (this) {
-            case ClockJump _ -> out.code(CLOCK_JUMP);
             case ScanBatch batch -> {
                 out.code(SCAN_BATCH).number(batch.scans.size());
                 for (TimedScan next : batch.scans) {
@@ -222,9 +200,6 @@ sealed interface ReadRequest {
                 }
                 out.number(batch.events).number(batch.maxBytes);
             }
-            case AgedEnd(int partitionId, long ageMillis) ->
-                    out.code(AGED_END).number(partitionId).number(ageMillis);
-            case MakeVisible(PartitionBound part) -> write(out.code(SHOW), part);
             case StreamEvents request -> {
                 write(
                         out.code(
@@ -265,11 +240,6 @@ sealed interface ReadRequest {
                     write(out.code(COUNT_EVENTS).text(count.by.name()), count.parts);
             case CountPrefix count ->
                     write(out.code(COUNT_PREFIX).bytes(count.prefix), count.parts);
-            case ErasureProgress(var parts, var streamId) ->
-                    write(
-                            out.code(ERASURES)
-                                    .bytes(streamId == null ? new byte[0] : streamId.utf8()),
-                            parts);
         }
     }
 
@@ -331,20 +301,12 @@ sealed interface ReadRequest {
                 byte[] prefix = in.bytes();
                 yield new CountPrefix(parts(in), prefix);
             }
-            case ERASURES -> {
-                byte[] streamId = in.bytes();
-                yield new ErasureProgress(
-                        parts(in), streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
-            }
-            case SHOW -> new MakeVisible(part(in));
-            case CLOCK_JUMP -> new ClockJump();
             case SCAN_BATCH ->
                     new ScanBatch(
                             in.list(() -> timedScan(in)),
                             in.number(),
                             in.smallNumber(),
                             IndexQuery.ALL);
-            case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };
     }

@@ -3,10 +3,11 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.transport.MessageKinds;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Another node's response to a {@link ReadRequest}. */
+/** Another node's response to a {@link ReadRequest} or a {@link ControlRequest}. */
 sealed interface ReadResponse {
     int FOUND = 1;
     int UNAVAILABLE = 2;
@@ -17,6 +18,8 @@ sealed interface ReadResponse {
 
     /** The bytes that follow the events of a {@link Found} response. */
     int TRAILER_BYTES = Long.BYTES;
+
+    int EXPECTED_BYTES = 1 << 10;
 
     /**
      * A successful read.
@@ -42,13 +45,18 @@ sealed interface ReadResponse {
     /** The node cannot serve the read, at least not yet; {@code reason} is for display. */
     record Unavailable(String reason) implements ReadResponse {}
 
+    /** Begins the message that responds to the request with the given number. */
+    static MessageWriter begin(long number) {
+        return new MessageWriter(EXPECTED_BYTES).code(MessageKinds.READ_ANSWER).int64(number);
+    }
+
     /** Completes a {@link Found} response whose code and events are already written. */
     static void endFound(MessageWriter out, long value) {
         out.int64(value);
     }
 
-    static void writeUnavailable(MessageWriter out, String reason) {
-        out.code(UNAVAILABLE).text(reason);
+    static MessageWriter unavailable(long number, String reason) {
+        return begin(number).code(UNAVAILABLE).text(reason);
     }
 
     /** Decodes a response without copying its events; throws if it is malformed. */

@@ -3,9 +3,9 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.remote.ResponseMemoryLimiter.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.routing.PeerCalls;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -17,14 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -51,30 +47,17 @@ final class RemoteReadClient implements AutoCloseable {
     private static final int NO_NODE = -1;
 
     private final PartitionMetadataCache known;
-    private final PeerMessageSender sender;
+    private final PeerCalls<ReadResponse> calls;
     private final ResponseMemoryLimiter budget;
-    private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
-    private final Map<Long, InFlightRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<Integer, Semaphore> permitsByNode = new ConcurrentHashMap<>();
 
     /** By node index: the {@link System#nanoTime} until which that node is tried last. */
     private final Map<Integer, Long> penalizedUntil = new ConcurrentHashMap<>();
 
-    @Published private volatile boolean closed;
-
-    private record InFlightRequest(
-            int node, int allowedBytes, CompletableFuture<ReadResponse> answer) {
-        void refuse(String problem) {
-            if (!answer.isDone()) {
-                answer.complete(new ReadResponse.Unavailable("node " + node + " " + problem));
-            }
-        }
-    }
-
     RemoteReadClient(
             PartitionMetadataCache known, PeerMessageSender sender, ResponseMemoryLimiter budget) {
         this.known = known;
-        this.sender = sender;
+        this.calls = new PeerCalls<>(sender);
         this.budget = budget;
     }
 
@@ -123,7 +106,7 @@ final class RemoteReadClient implements AutoCloseable {
             byNode(left, attempt).forEach((node, held) -> requests.put(node, search.about(held)));
             long waitNanos = waitNanos(left.getFirst().partitionId(), start + timeout.toNanos());
             for (Map.Entry<Integer, ReadResponse> asked :
-                    askConcurrently(requests, ReadResponse.SMALL_BYTES, waitNanos).entrySet()) {
+                    askConcurrently(requests, waitNanos).entrySet()) {
                 ReadRequest request = Objects.requireNonNull(requests.get(asked.getKey()));
                 switch (repeatIfLarge(
                         asked.getKey(), request, asked.getValue(), timeout, waitNanos)) {
@@ -186,7 +169,7 @@ final class RemoteReadClient implements AutoCloseable {
     private void pauseOrThrow(
             int partitionId, int attempt, long startNanos, Duration timeout, String reason)
             throws IOException {
-        if (closed) {
+        if (calls.isClosed()) {
             throw new PartitionUnreachableException(partitionId, "this node is shutting down");
         }
         int holders = known.holdersOf(partitionId).size();
@@ -260,10 +243,7 @@ final class RemoteReadClient implements AutoCloseable {
         }
         Reservation reservation = reserve(request, lengthBytes, timeout);
         try {
-            response =
-                    Objects.requireNonNull(
-                            askConcurrently(Map.of(node, request), lengthBytes, waitNanos)
-                                    .get(node));
+            response = ask(node, out -> request.write(out, lengthBytes), waitNanos);
             if (response instanceof ReadResponse.Found found) {
                 reservation.retain();
                 return new ReadResponse.Found(found.value(), found.events(), reservation);
@@ -298,7 +278,21 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Sends one request to one node. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
-        return Objects.requireNonNull(askConcurrently(Map.of(node, request)).get(node));
+        return ask(
+                node, out -> request.write(out, ReadResponse.SMALL_BYTES), RESPONSE_TIMEOUT_NANOS);
+    }
+
+    /** Sends one request to one node. */
+    ReadResponse ask(int node, ControlRequest request) throws IOException {
+        return ask(node, request::write, RESPONSE_TIMEOUT_NANOS);
+    }
+
+    private ReadResponse ask(int node, Consumer<MessageWriter> request, long waitNanos)
+            throws IOException {
+        try (PeerCalls<ReadResponse>.Call call = open(node, request)) {
+            send(node, call);
+            return await(node, call, waitNanos);
+        }
     }
 
     /** Reads events from one given node. The caller closes the response. */
@@ -315,102 +309,93 @@ final class RemoteReadClient implements AutoCloseable {
     /** Sends one request to each node, and then waits for all responses. */
     Map<Integer, ReadResponse> askConcurrently(Map<Integer, ReadRequest> requests)
             throws IOException {
-        return askConcurrently(requests, ReadResponse.SMALL_BYTES, RESPONSE_TIMEOUT_NANOS);
+        return askConcurrently(requests, RESPONSE_TIMEOUT_NANOS);
     }
 
     private Map<Integer, ReadResponse> askConcurrently(
-            Map<Integer, ReadRequest> requests, int eventBytes, long waitNanos) throws IOException {
-        List<InFlightRequest> sent = new ArrayList<>();
+            Map<Integer, ReadRequest> requests, long waitNanos) throws IOException {
+        Map<Integer, PeerCalls<ReadResponse>.Call> opened = new HashMap<>();
         try {
-            for (Map.Entry<Integer, ReadRequest> request : requests.entrySet()) {
-                sent.add(
-                        new InFlightRequest(
-                                request.getKey(),
-                                request.getValue().returnsEvents() ? eventBytes : Integer.MAX_VALUE,
-                                new CompletableFuture<>()));
-                send(sent.getLast(), request.getValue());
+            requests.forEach((node, request) ->
+                    opened.put(
+                            node, open(node, out -> request.write(out, ReadResponse.SMALL_BYTES))));
+            for (var call : opened.entrySet()) {
+                send(call.getKey(), call.getValue());
             }
             long deadline = System.nanoTime() + waitNanos;
             Map<Integer, ReadResponse> responses = new HashMap<>();
-            for (InFlightRequest asked : sent) {
-                responses.put(asked.node, await(asked, deadline));
+            for (var call : opened.entrySet()) {
+                int node = call.getKey();
+                responses.put(node, await(node, call.getValue(), deadline - System.nanoTime()));
             }
             return responses;
+        } finally {
+            opened.values().forEach(call -> call.close());
+        }
+    }
+
+    private PeerCalls<ReadResponse>.Call open(int node, Consumer<MessageWriter> request) {
+        return calls.open(
+                node,
+                number -> {
+                    MessageWriter out = new MessageWriter(EXPECTED_BYTES);
+                    request.accept(out.code(MessageKinds.READ).int64(number));
+                    return out.toBytes();
+                });
+    }
+
+    /** Sends a request once the node has fewer than {@link #MAX_IN_FLIGHT}, or fails the call. */
+    private void send(int node, PeerCalls<ReadResponse>.Call call) throws IOException {
+        if (node == NO_NODE) {
+            return;
+        }
+        Semaphore permits = permitsByNode.computeIfAbsent(node, _ -> new Semaphore(MAX_IN_FLIGHT));
+        try {
+            if (!permits.tryAcquire(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
+                call.fail("has too many pending reads");
+                return;
+            }
         } catch (InterruptedException _) {
             throw interrupted();
-        } finally {
-            sent.forEach(asked -> asked.refuse("is not responding")); // releases the permits
+        }
+        call.whenDone(permits::release);
+        if (!call.send()) {
+            call.fail("is unavailable");
         }
     }
 
-    private void send(InFlightRequest asked, ReadRequest request) throws InterruptedException {
-        if (asked.node == NO_NODE) {
-            asked.answer.complete(
-                    new ReadResponse.Unavailable("no node is known to have a replica"));
-            return;
+    private ReadResponse await(int node, PeerCalls<ReadResponse>.Call call, long waitNanos)
+            throws InterruptedIOException {
+        if (node == NO_NODE) {
+            return new ReadResponse.Unavailable("no node is known to have a replica");
         }
-        Semaphore permits =
-                permitsByNode.computeIfAbsent(asked.node, _ -> new Semaphore(MAX_IN_FLIGHT));
-        if (!permits.tryAcquire(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
-            asked.refuse("has too many pending reads");
-            return;
-        }
-        long number = lastNumber.incrementAndGet();
-        inFlight.put(number, asked);
-        var _ =
-                asked.answer.thenRun(() -> {
-                    inFlight.remove(number);
-                    permits.release();
-                });
-        MessageWriter out = new MessageWriter(EXPECTED_BYTES);
-        request.write(out.code(MessageKinds.READ).int64(number));
-        boolean hasQuery = !request.query().isAll();
-        if (request.returnsEvents() || hasQuery) {
-            out.number(asked.allowedBytes);
-        }
-        if (hasQuery) {
-            request.writeQuery(out);
-        }
-        if (closed || !sender.send(asked.node, out.toBytes())) {
-            asked.refuse("is unavailable");
-        }
-    }
-
-    private ReadResponse await(InFlightRequest asked, long deadlineNanos)
-            throws InterruptedException {
         try {
-            return asked.answer.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException _) {
-            penalizedUntil.put(asked.node, System.nanoTime() + PENALTY_NANOS);
-            return new ReadResponse.Unavailable("node " + asked.node + " is not responding");
-        } catch (ExecutionException e) {
-            throw new IllegalStateException(e); // never completed exceptionally
+            ReadResponse response = call.await(waitNanos);
+            if (response != null) {
+                return response;
+            }
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            return new ReadResponse.Unavailable(String.valueOf(e.getMessage()));
         }
+        penalizedUntil.put(node, System.nanoTime() + PENALTY_NANOS);
+        return new ReadResponse.Unavailable("node " + node + " is not responding");
     }
 
     /** Handles a response whose type byte has already been read. */
     void onResponse(int node, MessageReader in) {
-        InFlightRequest asked = inFlight.get(in.int64());
-        if (asked != null && asked.node == node) {
-            asked.answer.complete(ReadResponse.read(in));
-        }
+        calls.onReply(node, in.int64(), ReadResponse.read(in));
     }
 
     /** Fails all requests in flight to a node. */
     void onGone(int node) {
-        inFlight.values().stream()
-                .filter(asked -> asked.node == node)
-                .forEach(RemoteReadClient::fail);
-    }
-
-    private static void fail(InFlightRequest asked) {
-        asked.refuse("has disconnected");
+        calls.onGone(node);
     }
 
     /** Fails all requests in flight. */
     @Override
     public void close() {
-        closed = true;
-        inFlight.values().forEach(RemoteReadClient::fail);
+        calls.close();
     }
 }

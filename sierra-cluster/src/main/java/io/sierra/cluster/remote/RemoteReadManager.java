@@ -6,21 +6,12 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
-import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +24,8 @@ import org.slf4j.LoggerFactory;
 public final class RemoteReadManager implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReadManager.class);
 
-    /** Maximum wait for a slightly lagging replica to catch up. */
-    private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private final int ownNode;
     private final Partitioning partitioning;
+    private final IntFunction<@Nullable Failure> failures;
     private final PartitionMetadataCache known;
     private final PartitionMetadataBroadcaster metadata;
     private final WatchedPartitions watched;
@@ -56,32 +44,6 @@ public final class RemoteReadManager implements AutoCloseable {
 
         /** Called when a CONFIG entry that the local log lacks has removed this node. */
         default void onLeftOut(int partitionId, long configurationIndex) {}
-    }
-
-    /** Supplies this node's erasure progress. May block on other nodes. */
-    @FunctionalInterface
-    public interface ErasuresHere {
-        /**
-         * Returns the erasure progress of a stream, or of all streams if the id is null.
-         *
-         * @param ends exclusive ends of the partitions in which this node is believed to vote
-         * @throws IOException if this node may have missed tombstones; the message says why
-         */
-        EraseStatus status(Map<Integer, Long> ends, @Nullable StreamId streamId) throws IOException;
-    }
-
-    /** Supplies the ages of the events on this node. */
-    @FunctionalInterface
-    public interface AgesHere {
-        /** Returns the exclusive end of the sequences stored locally for at least {@code age}. */
-        long agedEnd(int partitionId, Duration age) throws IOException;
-    }
-
-    /** Handles another node's {@link #showOn} on this node. */
-    @FunctionalInterface
-    public interface ShowHere {
-        /** Blocks until local readers see a partition up to this committed, exclusive end. */
-        void upTo(int partitionId, long end);
     }
 
     /**
@@ -121,7 +83,7 @@ public final class RemoteReadManager implements AutoCloseable {
             Duration timeout,
             ResponseMemoryLimiter budget) {
         int partitionCount = partitioning.partitionCount();
-        this.ownNode = self.node();
+        this.failures = failures;
         this.partitioning = partitioning;
         this.known = new PartitionMetadataCache(self, table, partitionCount, failures);
         this.metadata =
@@ -129,15 +91,7 @@ public final class RemoteReadManager implements AutoCloseable {
                         self.node(), partitionCount, table, known, store, sender);
         this.watched = new WatchedPartitions(partitionCount, known::isHere);
         this.others = new RemoteReadClient(known, sender, budget);
-        this.service =
-                new RemoteReadService(
-                        store,
-                        id ->
-                                known.isInConflict(id)
-                                        ? new Failure.PartitionUnreachable(id)
-                                        : failures.apply(id),
-                        partitionCount,
-                        sender);
+        this.service = new RemoteReadService(store, this::canServe, partitionCount, sender);
         this.reader =
                 new ClusterReader(
                         partitioning,
@@ -157,116 +111,13 @@ public final class RemoteReadManager implements AutoCloseable {
         listener = newListener;
     }
 
-    /** Sets the handler for erasure progress requests. Call before messages arrive. */
-    public void answerErasuresBy(ErasuresHere erasures) {
-        service.answerErasuresBy(erasures);
-    }
-
-    /** Sets the handler for other nodes' {@link #showOn} requests. Call before messages arrive. */
-    public void showBy(ShowHere show) {
-        service.showBy(show);
-    }
-
-    /**
-     * Waits until another node's readers see a partition up to a committed, exclusive end. Gives up
-     * if that node is silent; it then catches up on its own.
-     */
-    public void showOn(int node, int partitionId, long end) {
-        try {
-            ReadRequest request =
-                    new ReadRequest.MakeVisible(new ReadRequest.PartitionBound(partitionId, end));
-            if (others.ask(node, request) instanceof ReadResponse.Unavailable(String reason)) {
-                LOG.debug(
-                        "new events of partition {} will become visible on another node with a"
-                                + " delay: {}",
-                        partitionId,
-                        reason);
-            }
-        } catch (IOException e) {
-            LOG.debug(
-                    "new events of partition {} will become visible on another node with a delay:"
-                            + " {}",
-                    partitionId,
-                    e.getMessage());
-        }
-    }
-
-    /** Sets the handler for {@link #agedEnd} requests. Call before messages arrive. */
-    public void answerAgesBy(AgesHere ages) {
-        service.answerAgesBy(ages);
-    }
-
-    /** Returns the exclusive end of the sequences that a quorum has stored for {@code age}. */
-    public long agedEnd(int partitionId, Duration age) {
-        ReadRequest request = new ReadRequest.AgedEnd(partitionId, age.toMillis());
-        long[] ends =
-                known.viewOf(partitionId).voters().stream()
-                        .mapToLong(voter -> numberFrom(voter.node(), request))
-                        .sorted()
-                        .toArray();
-        return ends.length == 0 ? 0 : ends[(ends.length - 1) / 2];
-    }
-
-    /** Sets the source of {@link #clockJumpOn} for this node. Call it before messages arrive. */
-    public void answerClockJumpBy(LongSupplier jumpMillis) {
-        service.answerClockJumpBy(jumpMillis);
-    }
-
-    /** The unconfirmed jump of a node's clock in milliseconds; 0 if it reports none. Blocks. */
-    public long clockJumpOn(int node) {
-        return numberFrom(node, new ReadRequest.ClockJump());
-    }
-
-    /** Returns the numeric response of a node, which may be this node; 0 if it does not respond. */
-    private long numberFrom(int node, ReadRequest request) {
-        try {
-            ReadResponse answer =
-                    node == ownNode ? service.serveLocally(request) : others.ask(node, request);
-            if (answer instanceof ReadResponse.Found found) {
-                return found.value();
-            }
-            LOG.debug("node {} could not serve the request {}: {}", node, request, answer);
-        } catch (IOException e) {
-            LOG.debug("node {} could not serve the request {}: {}", node, request, e.getMessage());
-        }
-        return 0;
-    }
-
     public EventReader reader() {
         return reader;
     }
 
-    /**
-     * Returns the erasure progress of any node, which responds only once it has all tombstones.
-     *
-     * @param ends exclusive ends of all partitions
-     * @param streamId the stream whose erasures to report; null for all streams
-     * @throws IOException if the node does not respond; the message says why
-     */
-    public EraseStatus erasuresOn(int node, List<Long> ends, @Nullable StreamId streamId)
-            throws IOException {
-        List<ReadRequest.PartitionBound> parts =
-                IntStream.range(0, ends.size())
-                        .filter(id -> known.isVoter(node, id))
-                        .mapToObj(id -> new ReadRequest.PartitionBound(id, ends.get(id)))
-                        .toList();
-        ReadRequest.ErasureProgress request = new ReadRequest.ErasureProgress(parts, streamId);
-        long since = System.nanoTime();
-        while (true) {
-            switch (node == ownNode ? service.serveLocally(request) : others.ask(node, request)) {
-                case ReadResponse.Found found -> {
-                    return EraseStatusCodec.read(new MessageReader(found.events()));
-                }
-                case ReadResponse.Unavailable(String reason) -> {
-                    if (System.nanoTime() - since > LAG_NANOS) {
-                        throw new IOException(reason);
-                    }
-                    LockSupport.parkNanos(LAG_NANOS / 10);
-                }
-                case ReadResponse.TooLarge unexpected ->
-                        throw new IOException("unexpected response: " + unexpected);
-            }
-        }
+    /** Returns true if other nodes may rely on what the local store has of a partition. */
+    boolean canServe(int partitionId) {
+        return !known.isInConflict(partitionId) && failures.apply(partitionId) == null;
     }
 
     RemoteReadClient client() {

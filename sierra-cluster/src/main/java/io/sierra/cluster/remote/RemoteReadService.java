@@ -1,14 +1,10 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.cluster.remote.RemoteReadManager.ErasuresHere;
-import io.sierra.cluster.remote.RemoteReadManager.ShowHere;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.PeerMessageSender;
-import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -17,21 +13,15 @@ import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanSkipBudget;
 import io.sierra.storage.read.SkipLimitedEventVisitor;
 import io.sierra.storage.read.StreamListNotReadyException;
-import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
-import java.util.function.LongSupplier;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,15 +39,13 @@ final class RemoteReadService implements AutoCloseable {
     /** Maximum number of queued requests; each takes a few hundred bytes. */
     private static final int MAX_WAITING = 1_000;
 
-    private static final int EXPECTED_BYTES = 1 << 10;
-
     /** Maximum number of streams per response, which amounts to about {@link #PAGE_BYTES}. */
     private static final int MAX_LISTED = 1_000;
 
     private static final byte[] NO_PREFIX = {};
 
     private final EventReader store;
-    private final IntFunction<@Nullable Failure> failures;
+    private final IntPredicate canServe;
     private final PeerMessageSender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
@@ -70,27 +58,13 @@ final class RemoteReadService implements AutoCloseable {
                     Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
                     MAX_WAITING);
 
-    /** Runs requests that wait for other nodes, so that they do not occupy reader threads. */
-    private final ExecutorService blockingThreads = Executors.newVirtualThreadPerTaskExecutor();
-
-    /** Reports erasure progress. All handlers are set before the transport starts its threads. */
-    private ErasuresHere erasures =
-            (_, _) -> {
-                throw new IllegalStateException("no handler reports the progress of erasures");
-            };
-
-    private ShowHere show = (_, _) -> {};
-    private RemoteReadManager.AgesHere ages = (_, _) -> 0;
-    private LongSupplier clockJump = () -> 0;
-
-    /** Creates the service; {@code failures} returns why a partition is unavailable, or null. */
     RemoteReadService(
             EventReader store,
-            IntFunction<@Nullable Failure> failures,
+            IntPredicate canServe,
             int partitionCount,
             PeerMessageSender sender) {
         this.store = store;
-        this.failures = failures;
+        this.canServe = canServe;
         this.partitionCount = partitionCount;
         this.sender = sender;
         this.threads =
@@ -104,29 +78,13 @@ final class RemoteReadService implements AutoCloseable {
         this.threads.allowCoreThreadTimeOut(true);
     }
 
-    void answerErasuresBy(ErasuresHere newErasures) {
-        erasures = newErasures;
-    }
-
-    void answerAgesBy(RemoteReadManager.AgesHere newAges) {
-        ages = newAges;
-    }
-
-    void answerClockJumpBy(LongSupplier jumpMillis) {
-        clockJump = jumpMillis;
-    }
-
-    void showBy(ShowHere newShow) {
-        show = newShow;
-    }
-
     /** Queues a request whose type byte has already been read. Never blocks. */
     void onRequest(int node, MessageReader in) {
         long number = in.int64();
         try {
             threads.execute(() -> answer(node, number, in));
         } catch (RejectedExecutionException _) {
-            send(node, unavailable(number, "the node has too many pending reads"));
+            send(node, ReadResponse.unavailable(number, "the node has too many pending reads"));
         }
     }
 
@@ -139,20 +97,14 @@ final class RemoteReadService implements AutoCloseable {
             request = head.readQuery(in);
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
-            send(node, unavailable(number, e.toString()));
-            return;
-        }
-        if (request instanceof ReadRequest.ErasureProgress
-                || request instanceof ReadRequest.MakeVisible
-                || request instanceof ReadRequest.AgedEnd) {
-            answerLater(node, number, request);
+            send(node, ReadResponse.unavailable(number, e.toString()));
             return;
         }
         ReaderPoolGuard.run(() -> answer(node, number, request, allowedBytes));
     }
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
-        MessageWriter found = begin(number).code(ReadResponse.FOUND);
+        MessageWriter found = ReadResponse.begin(number).code(ReadResponse.FOUND);
         try (EventPageWriter page =
                 new EventPageWriter(found, allowedBytes, request.query(), largeResponses)) {
             send(node, buildResponse(request, number, found, page));
@@ -160,10 +112,10 @@ final class RemoteReadService implements AutoCloseable {
             answerFromArchive(node, number, request, allowedBytes);
         } catch (IOException e) {
             LOG.warn("a read request from node {} failed: {}", node, e.toString());
-            send(node, unavailable(number, String.valueOf(e.getMessage())));
+            send(node, ReadResponse.unavailable(number, String.valueOf(e.getMessage())));
         } catch (RuntimeException | Error e) {
             LOG.warn("a read request from node {} failed", node, e);
-            send(node, unavailable(number, e.toString()));
+            send(node, ReadResponse.unavailable(number, e.toString()));
         }
     }
 
@@ -173,39 +125,8 @@ final class RemoteReadService implements AutoCloseable {
         } catch (RejectedExecutionException _) {
             send(
                     node,
-                    unavailable(number, "the node has too many pending reads from cold storage"));
-        }
-    }
-
-    private void answerLater(int node, long number, ReadRequest request) {
-        try {
-            blockingThreads.execute(() -> send(node, answerAfterWaiting(request, number)));
-        } catch (RejectedExecutionException _) {
-            send(node, unavailable(number, "the node is shutting down"));
-        }
-    }
-
-    /** Serves a request from this node itself, as if it came from another node. */
-    ReadResponse serveLocally(ReadRequest request) {
-        MessageReader in =
-                new MessageReader(answerAfterWaiting(request, /* number= */ 0).toBytes());
-        var _ = in.code();
-        var _ = in.int64();
-        return ReadResponse.read(in);
-    }
-
-    /** Serves a request that does not require the local partitions to be caught up. */
-    private MessageWriter answerAfterWaiting(ReadRequest request, long number) {
-        MessageWriter out = begin(number).code(ReadResponse.FOUND);
-        try (EventPageWriter page =
-                new EventPageWriter(out, Long.MAX_VALUE, IndexQuery.ALL, largeResponses)) {
-            ReadResponse.endFound(out, executeRead(request, out, page));
-            return out;
-        } catch (IOException e) {
-            return unavailable(number, String.valueOf(e.getMessage()));
-        } catch (RuntimeException e) {
-            LOG.warn("failed to respond to a read request from another node: {}", request, e);
-            return unavailable(number, e.toString());
+                    ReadResponse.unavailable(
+                            number, "the node has too many pending reads from cold storage"));
         }
     }
 
@@ -214,37 +135,29 @@ final class RemoteReadService implements AutoCloseable {
         var _ = sender.send(node, out.toBytes());
     }
 
-    private static MessageWriter begin(long number) {
-        return new MessageWriter(EXPECTED_BYTES).code(MessageKinds.READ_ANSWER).int64(number);
-    }
-
-    private static MessageWriter unavailable(long number, String reason) {
-        MessageWriter out = begin(number);
-        ReadResponse.writeUnavailable(out, reason);
-        return out;
-    }
-
     private MessageWriter buildResponse(
             ReadRequest request, long number, MessageWriter out, EventPageWriter page)
             throws IOException {
         String reason = unavailableReason(request.parts());
         if (reason != null) {
-            return unavailable(number, reason);
+            return ReadResponse.unavailable(number, reason);
         }
         ReadResponse.endFound(out, executeRead(request, out, page));
         if (page.refusedBytes() > 0) {
-            return begin(number).code(ReadResponse.TOO_LARGE).number(page.refusedBytes());
+            return ReadResponse.begin(number)
+                    .code(ReadResponse.TOO_LARGE)
+                    .number(page.refusedBytes());
         }
         // Check again: this read may have discovered corruption, and so be incomplete.
         reason = unavailableReason(request.parts());
-        return reason == null ? out : unavailable(number, reason);
+        return reason == null ? out : ReadResponse.unavailable(number, reason);
     }
 
     /** Returns why this node cannot serve the request, or null if it can. */
     private @Nullable String unavailableReason(List<ReadRequest.PartitionBound> parts) {
         for (ReadRequest.PartitionBound part : parts) {
             int id = part.partitionId();
-            if (failures.apply(id) != null) {
+            if (!canServe.test(id)) {
                 return "partition " + id + " is offline or still loading on that node";
             }
             if (store.watermark(id) < part.end()) {
@@ -302,21 +215,6 @@ final class RemoteReadService implements AutoCloseable {
                     countEvents(NO_PREFIX, count.by(), count.parts(), out);
             case ReadRequest.CountPrefix count ->
                     countEvents(count.prefix(), EventGrouping.NONE, count.parts(), out);
-            case ReadRequest.AgedEnd(int partitionId, long ageMillis) ->
-                    failures.apply(partitionId) == null
-                            ? ages.agedEnd(partitionId, Duration.ofMillis(ageMillis))
-                            : 0;
-            case ReadRequest.ClockJump _ -> clockJump.getAsLong();
-            case ReadRequest.MakeVisible(ReadRequest.PartitionBound part) -> {
-                show.upTo(part.partitionId(), part.end());
-                yield 0;
-            }
-            case ReadRequest.ErasureProgress(var parts, var streamId) -> {
-                Map<Integer, Long> ends = new TreeMap<>();
-                parts.forEach(part -> ends.put(part.partitionId(), part.end()));
-                EraseStatusCodec.write(erasures.status(ends, streamId), out);
-                yield 0;
-            }
         };
     }
 
@@ -416,12 +314,10 @@ final class RemoteReadService implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdown();
-        blockingThreads.shutdown();
         archiveThreads.shutdown();
         try {
             var _ = threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
             var _ = archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-            var _ = blockingThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

@@ -16,6 +16,7 @@ import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.replica.SimulatedAgents;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.FailFastThreadGroup;
 import io.sierra.storage.deadline.DeadlineOptions;
@@ -97,7 +98,13 @@ final class SimulatedClusterNode {
                         NodeOptions.in(Path.of(machine.name)).withStore(site.options()),
                         events,
                         disk,
-                        new WritePath.SharedComponents(options, identity, transport, table, remote),
+                        new WritePath.SharedComponents(
+                                options,
+                                identity,
+                                transport,
+                                table,
+                                remote,
+                                new SegmentAges(events, disk, clock)),
                         _ -> {},
                         DeadlineOptions.DEFAULT.withEnabled(false).withClock(clock),
                         /* zone= */ "",

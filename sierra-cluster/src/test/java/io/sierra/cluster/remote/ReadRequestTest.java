@@ -116,8 +116,7 @@ final class ReadRequestTest {
         MessageWriter found = new MessageWriter(1).code(ReadResponse.FOUND);
         EventPage.write(new FakeEvent(1, 2, "s", "payload"), found);
         ReadResponse.endFound(found, -1);
-        MessageWriter unavailable = new MessageWriter(1);
-        ReadResponse.writeUnavailable(unavailable, "why");
+        MessageWriter unavailable = new MessageWriter(1).code(ReadResponse.UNAVAILABLE).text("why");
 
         assertThat(ReadResponse.read(new MessageReader(unavailable.toBytes())))
                 .isEqualTo(new ReadResponse.Unavailable("why"));
@@ -156,8 +155,8 @@ final class ReadRequestTest {
                 .isEqualTo("04" + id + "01" + part);
         assertThat(hex(new ReadRequest.FindStream(parts, stream)::write))
                 .isEqualTo("05" + "0173" + "01" + part);
-        assertThat(hex(out -> ReadResponse.writeUnavailable(out, "why")))
-                .isEqualTo("02" + "03776879");
+        assertThat(HexFormat.of().formatHex(ReadResponse.unavailable(1, "why").toBytes()))
+                .isEqualTo("3e" + "0100000000000000" + "02" + "03776879");
         assertThat(hex(new PartitionMetadata(7, 3, 300, 2, 6, 5, List.of(3, 0))::write))
                 .isEqualTo("07" + "03" + "ac02" + "020605" + "020300");
     }
