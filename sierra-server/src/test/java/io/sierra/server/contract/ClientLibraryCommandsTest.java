@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServerUnderTest;
-import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -14,10 +13,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the standard Redis commands that client libraries send on their own, in RESP2. */
 @IntegrationTest
-class ClientLibraryCommandsTest extends AbstractServerTest<ServerUnderTest> {
+class ClientLibraryCommandsTest extends AbstractServerTest<RealServer> {
     @Override
-    protected ServerUnderTest newServer() throws IOException {
-        return new TestServer();
+    protected RealServer newServer() throws IOException {
+        return new RealServer();
     }
 
     @ParameterizedTest

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServerUnderTest;
-import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.Random;
@@ -20,10 +19,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class MalformedInputTest extends AbstractServerTest<ServerUnderTest> {
+class MalformedInputTest extends AbstractServerTest<RealServer> {
     @Override
-    protected ServerUnderTest newServer() throws IOException {
-        return new TestServer();
+    protected RealServer newServer() throws IOException {
+        return new RealServer();
     }
 
     @ParameterizedTest

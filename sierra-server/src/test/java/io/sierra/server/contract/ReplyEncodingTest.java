@@ -3,19 +3,18 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
-import io.sierra.server.testing.ServerUnderTest;
-import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.RealServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-class ReplyEncodingTest extends AbstractServerTest<ServerUnderTest> {
+class ReplyEncodingTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
     private static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
     @Override
-    protected ServerUnderTest newServer() throws IOException {
-        return new TestServer();
+    protected RealServer newServer() throws IOException {
+        return new RealServer();
     }
 
     @Test
