@@ -15,6 +15,7 @@ import io.sierra.client.test.TestDatabases;
 import io.sierra.client.test.TestStore;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.spring.ShopEvent.Placed;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -60,6 +61,7 @@ import org.springframework.test.annotation.DirtiesContext;
             "management.opentelemetry.tracing.export.schedule-delay=50ms"
         })
 @DirtiesContext
+@SystemTest
 class ActuatorTest {
     private static final Duration TIMEOUT = AbstractStarterTest.TIMEOUT;
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";

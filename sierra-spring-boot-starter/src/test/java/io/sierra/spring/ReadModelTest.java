@@ -14,6 +14,7 @@ import io.sierra.client.Subscription.Status;
 import io.sierra.spring.BeanInjectionTest.DeciderBeans;
 import io.sierra.spring.BeanInjectionTest.Shop;
 import io.sierra.spring.ShopEvent.Placed;
+import io.sierra.testing.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
@@ -176,6 +177,7 @@ class ReadModelTest extends AbstractStarterTest {
     }
 
     @Test
+    @SystemTest
     void jpaAndSql_seeEachOthersChanges_whenEventsShareATransaction() {
         ShopEvent[] events = new ShopEvent[100];
         for (int i = 0; i < events.length; i++) {

@@ -22,6 +22,7 @@ import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -103,6 +104,7 @@ class ClientConnectionsTest {
     }
 
     @Test
+    @SystemTest
     void silentConnections_areReplacedWellBeforeTimeout() {
         try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
@@ -122,6 +124,7 @@ class ClientConnectionsTest {
     }
 
     @Test
+    @SystemTest
     void lazyClient_storeUnavailable_startsSubscriptionsAndProcessors(@TempDir Path folder) {
         proxy.setDown(true);
         List<String> seen = new CopyOnWriteArrayList<>();
@@ -239,6 +242,7 @@ class ClientConnectionsTest {
     }
 
     @Test
+    @SystemTest
     void processorLagMetrics_followRestartedProcessor_andAreNaNDuringOutage(@TempDir Path folder) {
         MeterRegistry registry = new SimpleMeterRegistry();
         CountDownLatch never = new CountDownLatch(1);

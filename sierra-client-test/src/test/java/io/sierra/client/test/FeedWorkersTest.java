@@ -20,6 +20,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -122,6 +123,7 @@ class FeedWorkersTest {
     }
 
     @Test
+    @SystemTest
     void failedEvent_isParkedWithTheRestOfItsStream() throws Exception {
         pay("order-1{a}", "poison");
         Appended later = pay("order-1{a}", "later");
@@ -202,6 +204,7 @@ class FeedWorkersTest {
     }
 
     @Test
+    @SystemTest
     void intoStreams_storesOneResult_ifAnEventIsDeliveredAgain() {
         Appended paid = pay("order-{a}", "p");
         for (String result : List.of("first", "second")) {

@@ -9,6 +9,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.Transactions;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.SystemTest;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -87,6 +88,7 @@ class FrameworkTransactionsTest {
     }
 
     @Test
+    @SystemTest
     void transactionAbortedOnTimeout_isRetriedWithLongerTimeout() {
         List<Duration> limits = new CopyOnWriteArrayList<>();
         AtomicBoolean isFirst = new AtomicBoolean(true);

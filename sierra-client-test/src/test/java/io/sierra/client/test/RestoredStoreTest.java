@@ -22,6 +22,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,6 +100,7 @@ class RestoredStoreTest {
     }
 
     @Test
+    @SystemTest
     void processorsAtTheRestoredEnd_continueAcrossEachJump() throws Exception {
         DataSource database = TestDatabases.openH2();
         for (String name : List.of("First", "Second", "Third")) {
@@ -114,6 +116,7 @@ class RestoredStoreTest {
     }
 
     @Test
+    @SystemTest
     void idleProcessor_catchesUp_andSurvivesAnotherRestoreOfTheSameBackup() throws Exception {
         append("Kept");
         backUp();
@@ -131,6 +134,7 @@ class RestoredStoreTest {
     }
 
     @Test
+    @SystemTest
     void lag_omitsTheJumps() throws Exception {
         for (int i = 0; i < 2; i++) {
             append("Old");

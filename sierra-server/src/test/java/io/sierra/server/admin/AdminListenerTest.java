@@ -12,6 +12,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.write.BackPressureCounts;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -78,6 +79,7 @@ final class AdminListenerTest {
     }
 
     @Test
+    @SystemTest
     void close_whileTheThreadIsBusy_freesThePortAndEndsConnections() throws IOException {
         for (int round = 0; round < 300; round++) {
             InetSocketAddress address = admin.localAddress();

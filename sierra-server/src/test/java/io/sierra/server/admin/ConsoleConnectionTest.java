@@ -7,6 +7,7 @@ import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -126,6 +127,7 @@ final class ConsoleConnectionTest {
 
     /** Without back-pressure, the replies to the client's WebSocket pings would pile up. */
     @Test
+    @SystemTest
     void clientThatQuitAndStoppedReading_getsBackPressure() throws Exception {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "long", "E", "PAYLOAD", "x".repeat(1 << 20));

@@ -25,6 +25,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -190,6 +191,7 @@ final class PlantedSecretTest {
     }
 
     @Test
+    @SystemTest
     void completeErasure_leavesTheSecretNowhere() throws Exception {
         start();
         plant();

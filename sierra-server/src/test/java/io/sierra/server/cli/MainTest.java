@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ final class MainTest {
     @TempDir Path store;
 
     @Test
+    @SystemTest
     void arabicLocale_stillPrintsAsciiDigits() throws Exception {
         EventStore.open(store, StoreOptions.defaults().withPartitioning(12, 1)).close();
 

@@ -8,6 +8,7 @@ import io.sierra.server.spec.ReadKind;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,6 +108,7 @@ final class ReadKindTest {
     }
 
     @Test
+    @SystemTest
     @IntegrationTest
     @Timeout(120)
     void lastNode_answersOnlyTheKindsThatNeedNoQuorum(@TempDir Path directory) throws Exception {

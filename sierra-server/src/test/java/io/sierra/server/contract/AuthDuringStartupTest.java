@@ -8,6 +8,7 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -81,6 +82,7 @@ class AuthDuringStartupTest {
 
     /** Until the users are loaded, the node cannot tell whether a password is required. */
     @Test
+    @SystemTest
     void login_doesNotSucceedBeforeUsersAreLoaded() throws Exception {
         try (RespClient admin = new RespClient(server.localAddress())) {
             admin.call("ACL", "SETUSER", "default", "off");

@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
-import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;

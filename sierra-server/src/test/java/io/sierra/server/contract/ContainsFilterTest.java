@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -64,6 +65,7 @@ class ContainsFilterTest {
     }
 
     @Test
+    @SystemTest
     void largeEvents_areSearchedCompletely_inSmallPages() throws IOException {
         String filler = "x".repeat(499_999);
         for (int i = 0; i < 30; i++) {
@@ -80,6 +82,7 @@ class ContainsFilterTest {
     }
 
     @Test
+    @SystemTest
     void rareText_isFoundByPaging_andByASingleBlockingPoll() throws IOException {
         for (int i = 0; i < 11; i++) {
             searches.append(1_000, "Counted", "hay");

@@ -9,6 +9,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ class DeadlineClusterTest {
             List.of(new ShiftedClock(), new ShiftedClock(), new ShiftedClock());
 
     @Test
+    @SystemTest
     void deadlines_fireOnceAndNeverEarly() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             clocks.getFirst().shift(Duration.ofHours(1));

@@ -12,6 +12,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.deadline.DeadlineOptions;
 import io.sierra.storage.deadline.DeadlineStatus;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -212,6 +213,7 @@ class DeadlineTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(strings = {"kept", "deleted", "corrupt", "outdated"})
     void restart_firesExactlyThePendingDeadlines(String fileState) throws Exception {
         place(0, 100);
@@ -244,6 +246,7 @@ class DeadlineTest {
     }
 
     @Test
+    @SystemTest
     void moreDeadlinesThanFitInMemory_allFire() throws Exception {
         stop();
         memoryBytes = 0;
@@ -516,6 +519,7 @@ class DeadlineTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(strings = {"", "KEEP 0", "ALL"})
     void streamsWithoutEvents_areIndependentTimers(String trim) throws Exception {
         for (String timer :

@@ -6,6 +6,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +140,7 @@ class EventCountTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void slowCountCommand_isCanceledAfterClientHalfClose() throws IOException {
         for (int i = 0; i < 40; i++) {
             client.call(("EMAPPEND " + KEY + " long E".repeat(500)).split(" "));

@@ -78,6 +78,7 @@ class GroupCorruptionTest {
 
     /** Startup detects corruption in the open segment; in a sealed segment, a read detects it. */
     @ParameterizedTest
+    @SystemTest
     @ValueSource(ints = {0, 300})
     void members_keepConsumingIntactPartitions(int moreKibibytes) throws Exception {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);

@@ -6,6 +6,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -160,6 +161,7 @@ class GroupRebalanceTest {
 
     /** Members join and leave while events arrive, and acknowledge only some of their events. */
     @Test
+    @SystemTest
     void membershipChurn_losesNoEvent() throws IOException {
         Set<String> done = new HashSet<>();
         for (int round = 0; round < ROUNDS; round++) {

@@ -6,6 +6,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
 
     /** An active member is reported as stuck only after the timeout for silent members. */
     @ParameterizedTest
+    @SystemTest
     @ValueSource(booleans = {false, true})
     void activeMemberWithoutAcks_keepsItsEvents_andIsReportedAsStuck(boolean isElsewhere)
             throws Exception {
@@ -116,6 +118,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void soleMember_keepsItsEvents_untilAnotherJoins() throws Exception {
         append();
         try (TestGroupMember alone = join("")) {
@@ -134,6 +137,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
 
     /** Pushes from the server do not reset a member's timeout. */
     @Test
+    @SystemTest
     void silentMember_timesOut_evenWhileEventsArrive() throws Exception {
         try (TestGroupMember silent = join("silent");
                 TestGroupMember other = join("other")) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.NodeProof;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a client can check one node with what another node has reported. */
-@IntegrationTest
+@SystemTest
 final class IdentifyClusterTest {
     @Test
     void nodeProvesItsIdentityBeforeALogin(@TempDir Path directory) throws Exception {

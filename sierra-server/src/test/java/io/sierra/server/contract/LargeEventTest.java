@@ -10,6 +10,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ class LargeEventTest {
     }
 
     @Test
+    @SystemTest
     void everyStreamCommand_returnsLargeEntriesIntact() throws IOException {
         String zeros = "\0".repeat(2 * MEBIBYTE);
         String first = RespClient.request("text", PAYLOAD, "empty", "");
@@ -137,6 +139,7 @@ class LargeEventTest {
 
     /** Fully buffered replies would take at least 5 MiB each. */
     @Test
+    @SystemTest
     void clientsThatDoNotRead_useLittleMemory() throws IOException {
         List<RespClient> stalled = new ArrayList<>();
         try {
@@ -166,6 +169,7 @@ class LargeEventTest {
     }
 
     @Test
+    @SystemTest
     void disconnectDuringALargeEvent_leaksNothing() throws IOException {
         for (int i = 0; i < 100; i++) {
             RespClient greedy = new RespClient(server.address(), 4096);

@@ -106,6 +106,7 @@ class LongRangeTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void erasureDuringTheReply_closesTheConnection() throws IOException {
         fill(client, LARGE_ENTRIES, 100_000);
         call("XADD s * secret secret");
@@ -121,6 +122,7 @@ class LongRangeTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void trimDuringTheReply_deliversAllEntriesOrClosesTheConnection() throws IOException {
         fill(client, LARGE_ENTRIES, 100_000);
         try (RespClient reader = server.connect()) {

@@ -6,6 +6,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -228,6 +229,7 @@ class MemoryBudgetTest {
     }
 
     @Test
+    @SystemTest
     void stalledClients_loseTheirMemory_whenOthersNeedIt() throws Exception {
         RespClient sender = connect(1 << 16);
         String half = "*2\r\n$4\r\nECHO\r\n$700000\r\n" + "x".repeat(300_000);

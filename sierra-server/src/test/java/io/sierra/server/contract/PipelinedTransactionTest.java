@@ -11,6 +11,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -216,6 +217,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
     }
 
     @Test
+    @SystemTest
     void transactionOverRequestSizeLimit_isRejected() throws IOException {
         String large = RespClient.request("EAPPEND", "s", "E", "x".repeat(MAX_REQUEST_BYTES / 2));
         client.sendRaw(transaction(large, large, read("s")));

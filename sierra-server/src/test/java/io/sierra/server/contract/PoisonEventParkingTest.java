@@ -13,6 +13,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -260,6 +261,7 @@ class PoisonEventParkingTest {
     }
 
     @Test
+    @SystemTest
     void parkedEvents_surviveNodeFailure() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -242,6 +243,7 @@ class PubSubMessagesTest {
 
     /** Events are continuously in flight, at every stage of delivery. */
     @ParameterizedTest
+    @SystemTest
     @EnumSource
     void unsubscribe_noMessageFollowsTheConfirmation(RespVersion version) throws IOException {
         speak(version);

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
-import io.sierra.testing.TestScale;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,11 +27,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * reads. Afterwards every stream must hold each acknowledged event once, without gaps.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 class SoakTest {
     private static final int CONNECTIONS = 200;
     private static final int STREAMS = 40;
-    private static final long SECONDS = TestScale.choose(1, 4);
+    private static final long SECONDS = 4;
 
     /** The seeds determine the requests, but not their interleaving. */
     static LongStream seeds() {
@@ -43,7 +41,6 @@ class SoakTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
     void everyAcknowledgedEventIsStoredExactlyOnce(long seed) throws Exception {
         AcknowledgedAppends acknowledged = new AcknowledgedAppends();
         Queue<Throwable> problems = new ConcurrentLinkedQueue<>();

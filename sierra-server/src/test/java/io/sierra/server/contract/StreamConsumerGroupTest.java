@@ -14,6 +14,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -825,6 +826,7 @@ final class StreamConsumerGroupTest {
     }
 
     @Test
+    @SystemTest
     void restart_recoversFromSnapshot_afterTheGroupLogIsTrimmed(@TempDir Path directory)
             throws Exception {
         String consumer = "c".repeat(1000); // long requests trigger a snapshot sooner

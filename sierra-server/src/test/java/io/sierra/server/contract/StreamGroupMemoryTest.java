@@ -11,6 +11,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -175,6 +176,7 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
+    @SystemTest
     void namesOfMissingStreams_holdNoMemory() throws InterruptedException {
         for (int i = 0; i < 1000; i++) {
             assertThat(call("XACK s" + i + " g 1-0")).isEqualTo(":0");
@@ -289,6 +291,7 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
+    @SystemTest
     void groupsThatHaveShrunk_fitASmallerBudget() throws IOException {
         restart(8 * SMALL);
         add("jobs", 2000);

@@ -9,6 +9,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -333,6 +334,7 @@ class SubscriptionsTest {
     }
 
     @Test
+    @SystemTest
     void noMessageArrivesAfterUnsubscribe() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         Thread appending =

@@ -9,6 +9,7 @@ import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.connection.ClientPermissions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +51,7 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
+    @SystemTest
     void lastSurvivor_servesOnlyOperators_untilItReadsLocally() throws Exception {
         try (RealCluster cluster = start(3, "secret");
                 RespClient admin = logIn(cluster, 0, "default", "secret")) {
@@ -128,6 +130,7 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
+    @SystemTest
     void partitionOfUsersIsDown_majorityServesLogins_andItsMinorityChangesNoUser()
             throws Exception {
         try (RealCluster cluster = start(1, "secret")) {
@@ -181,6 +184,7 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
+    @SystemTest
     void storeWithoutLogins_needsNoConfirmation() throws Exception {
         try (RealCluster cluster = start(3, /* password= */ null)) {
             logIn(cluster, 0, "default", "").close();

@@ -12,6 +12,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,6 +189,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void acknowledgedEvent_isVisibleToEveryReadOnEveryConnection() throws IOException {
         try (RespClient other = server.connect()) {
             for (int i = 0; i < 200; i++) {

@@ -7,6 +7,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -96,6 +97,7 @@ class XreadTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @SystemTest
     void timestampDeepInALongStream_isResolvedInAMultiStreamRead() throws IOException {
         String key = StreamId.of("long").defaultPartitionKey().toString();
         for (int part = 0; part < 25; part++) {

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.e2e.AppendLedger.SentAppend;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
 import io.sierra.testing.ServerProcess;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,10 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Repeatedly kills the server process during pipelined appends. */
-@IntegrationTest
-@ScaledTest
+@SystemTest
 class CrashRecoveryTest {
-    private static final int ROUNDS = TestScale.choose(1, 2, 3);
+    private static final int ROUNDS = TestScale.sampled(2, 3);
     private static final int CLIENTS = 5;
     private static final int PIPELINE = 100;
 

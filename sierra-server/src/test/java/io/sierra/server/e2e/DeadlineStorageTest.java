@@ -22,6 +22,7 @@ import io.sierra.storage.engine.Archiver;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -114,6 +115,7 @@ final class DeadlineStorageTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(booleans = {true, false})
     void unmountedColdStorage_delaysOnlyColdDeadlines(boolean keepsTable) throws Exception {
         placeColdAndLocalDeadlines(keepsTable);

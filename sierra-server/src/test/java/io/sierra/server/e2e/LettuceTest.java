@@ -23,6 +23,7 @@ import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,6 +83,7 @@ class LettuceTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @NullSource
     @EnumSource
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)

@@ -15,6 +15,7 @@ import io.sierra.server.access.AccessControlOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,6 +113,7 @@ class LoginTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @EnumSource
     void lettuce_logsIn(ProtocolVersion protocol) {
         String stream = "order-l" + protocol;

@@ -8,6 +8,8 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ReadsManual;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands in the README and the quickstart work, and so does the embedding example. */
 @IntegrationTest
+@ReadsManual
 class ReadmeTest {
     private static final Path README = Path.of("..", "README.md");
     private static final Path QUICKSTART_PAGE = Path.of("..", "docs", "start", "quickstart.md");
@@ -117,6 +120,7 @@ class ReadmeTest {
     }
 
     @Test
+    @SystemTest
     void theJavaProgramWorks_withoutZstd(@TempDir Path directory) throws Exception {
         Matcher program =
                 JAVA_PROGRAM.matcher(Files.readString(Path.of("..", "docs/java/embedding.md")));

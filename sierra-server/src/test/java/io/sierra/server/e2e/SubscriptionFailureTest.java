@@ -11,6 +11,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.ServerProcess;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -102,6 +103,7 @@ class SubscriptionFailureTest {
     }
 
     @Test
+    @SystemTest
     void sigterm_notifiesEverySubscription() throws Exception {
         try (ServerProcess server = ServerLauncher.start(directory);
                 RespClient client = new RespClient(server.address())) {

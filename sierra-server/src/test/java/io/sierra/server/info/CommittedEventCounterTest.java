@@ -9,6 +9,7 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +67,7 @@ final class CommittedEventCounterTest {
 
     /** Each node holds two thirds of the partitions, and no partition has a leader at restart. */
     @Test
+    @SystemTest
     void count_afterARestart_isNotLessThanBefore(@TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 2)) {
             cluster.startAll();

@@ -52,6 +52,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void finishedRecords_areRemovedFromTheFiles_aroundAnOldPendingOne(@TempDir Path home)
             throws Exception {
         place("{a}old");
@@ -78,6 +79,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void repeatedImport_undoesAForgottenCancellationOnlyOnRequest(@TempDir Path home)
             throws Exception {
         String address = "--address=127.0.0.1:" + server.address().getPort();
@@ -130,6 +132,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void stats_agreesWithEcount_beforeAndAfterTheCleanup(@TempDir Path home) throws Exception {
         place("{a}old");
         place("{a}paid");
@@ -217,6 +220,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void finishedRecords_areRemovedAmongManyPendingOnes() throws Exception {
         int count = DeadlineTombstonePlanner.MAX_EXEMPT_STREAMS + 50;
         for (int i = 0; i < count; i++) {

@@ -10,6 +10,7 @@ import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -116,6 +117,7 @@ class DeletedGroupCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void storeWithoutTrims_getsItsFirstOnlyAfterManyDeletions() throws Exception {
         for (int i = 0; i < DeletedGroupCleaner.MIN_GROUPS_FOR_FIRST_TRIM; i++) {
             if (i == 3) {

@@ -9,6 +9,7 @@ import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +110,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void deletion_removesTheReasonsOfSnapshots() throws Exception {
         park("{a}~", "{a}kept~");
         calls.ok("EAPPEND {a} Noted");
@@ -120,6 +122,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void trim_removesOnlyTheReasonsOfTrimmedEvents() throws Exception {
         calls.ok("EAPPEND kept Noted");
         park("kept", "trimmed", "twice");
@@ -152,6 +155,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void erasureAfterATrim_removesTheReasonFromARestoredBackup() throws Exception {
         park("a");
         String first = run("backup", "target", "--address", address()).split("[ :]", -1)[1];
@@ -199,6 +203,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(strings = {"--dir", "--address"})
     void restore_keepsTheRejections_andRepeatsALaterErasure(String option) throws Exception {
         String source = option.equals("--dir") ? directory.toString() : address();
@@ -220,6 +225,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void importedErasure_removesARestoredReason() throws Exception {
         String erasures = home.resolve("erased.jsonl").toString();
         park("a");
@@ -263,6 +269,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void reason_survivesTheLossOfItsNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 3)) {
             cluster.startAll();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.consumers.groups.ParkedStreamFinder;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,6 +75,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
 
     /** A prefix tombstone cannot exempt a stream whose name ends with {@code *}. */
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"t-*, t-{a}-größe", "t-*, t-{a}*", "t-{a}-größe, t-{a}-größe"})
     void timePolicy_sparesParkedEventsUntilAcknowledged(String pattern, String stream)
             throws Exception {

@@ -8,6 +8,7 @@ import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void countPolicy_trimsAllStreams_whenMoreAreDueThanOneStepTakes() throws Exception {
         calls.append("s-old", 9);
         calls.ok("ERETAIN s-* EVENTS 1");
@@ -56,6 +58,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void countPolicy_busyStream_getsOneTombstonePerCooldown() throws Exception {
         Duration cooldown = Duration.ofMillis(600); // 30 task intervals of a test server
         calls.ok("ERETAIN 客户-* EVENTS 8");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,7 @@ class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void timePolicy_expiresSnapshots_butNoUnrelatedStream() throws Exception {
         calls.ok("ERETAIN a DAYS 1");
         calls.ok("ERETAIN {b} DAYS 1");
@@ -86,6 +88,7 @@ class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void timePolicy_keepsNewestSnapshot_untilTheStreamIsEmpty() throws Exception {
         calls.ok("ERETAIN {b} DAYS 1");
         calls.append("{b}", 2);

@@ -7,6 +7,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,6 +131,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"t-{a}-keep, false", "t-{a}-k*, true"})
     void streamThatLosesItsExemption_isTrimmedIndividually(String pattern, boolean restarts)
             throws Exception {
@@ -161,6 +163,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void lostExemption_outlastsALongerPolicy() throws Exception {
         calls.ok("ERETAIN t-* DAYS 1");
         calls.ok("ERETAIN t-{a}-keep FOREVER");
@@ -182,6 +185,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
 
     /** A prefix tombstone cannot exempt a stream whose name ends with {@code *}. */
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"t-{a}-jobs, 1", "t-{a}*, 0"})
     void pendingEntries_stayUntilTheyAreAcknowledged(String jobs, int prefixTombstones)
             throws Exception {
@@ -246,6 +250,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void clockJump_isReportedWithRemedy(@TempDir Path home) throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
         calls.ok("ERETAIN u-* EVENTS 3");
@@ -268,6 +273,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void restoredOldBackup_pausesExpiryUntilTimeIsConfirmed(@TempDir Path home) throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
         calls.append("t-1", 2);
@@ -306,6 +312,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void segmentCreatedWhileClockWasSetBack_doesNotExpireEventsEarly() throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
         calls.append("t-1", 2);
@@ -323,6 +330,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
 
     /** Without a policy, nothing was watching the clock for jumps. */
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"-20, 20", "0, 3000"})
     void wrongClockBeforePolicyWasSet_doesNotExpireEventsEarly(int daysWrong, int daysToRight)
             throws Exception {

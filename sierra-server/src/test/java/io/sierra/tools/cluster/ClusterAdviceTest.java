@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespClient;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,7 +92,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   upgrade the nodes first                              RollingUpgrade (needs an older release)
  * </pre>
  */
-@IntegrationTest
+@SystemTest
 final class ClusterAdviceTest {
     private static final String FEWER_REPLICAS =
             "warning: each partition keeps only 2 of its 3 replicas, so the failure of any node"

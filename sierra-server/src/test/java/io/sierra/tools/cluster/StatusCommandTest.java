@@ -427,6 +427,7 @@ final class StatusCommandTest {
     }
 
     @Test
+    @SystemTest
     void status_watch_endsWhenPartitionMovesComplete() throws Exception {
         cluster.clientAddresses = List.of(addressOf(seed), "", "");
         cluster.voters = List.of(0, 1);
@@ -446,6 +447,7 @@ final class StatusCommandTest {
     }
 
     @Test
+    @SystemTest
     void status_wait_endsWhenTheNextNodeMayBeRestarted() throws Exception {
         try (TestServer third = new TestServer()) {
             cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), addressOf(third));

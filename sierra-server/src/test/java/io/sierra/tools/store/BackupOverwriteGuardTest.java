@@ -11,6 +11,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +69,7 @@ final class BackupOverwriteGuardTest {
     }
 
     @Test
+    @SystemTest
     void restoredCluster_takesOverThroughAnyNode_unlessItIsADrill() throws Exception {
         try (RealCluster cluster = new RealCluster(home.resolve("cluster"), 2, 2)) {
             succeed("restore log --drill --as-it-was --dir " + cluster.data(0));

@@ -9,6 +9,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,6 +67,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({
         "'', true, true",
         "'', true, false",
@@ -103,6 +105,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"'', true", "'', false", "--take-over, true", "--take-over, false"})
     void erasureAfterAnAcceptedLoss_coversTheCopiesOfLostEvents(String option, boolean losesFirst)
             throws IOException {
@@ -128,6 +131,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"'', ''", "--take-over, ''", "--take-over, --fold-bytes=1"})
     void erasureAfterTheCorruptEvent_isApplied(String first, String later) throws IOException {
         call(
@@ -267,6 +271,7 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(strings = {"", "--fold-bytes=1"})
     void takeover_listsUndoneErasures_whichRestoresApplyWithoutTheOlderBackups(String fold)
             throws IOException {

@@ -23,6 +23,7 @@ import io.sierra.storage.segment.SequenceJump;
 import io.sierra.storage.testing.FrameScanner;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import io.sierra.tools.store.RestoreConsumerModel.Event;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,6 +65,7 @@ final class RestoredConsumersTest {
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
+    @SystemTest
     @MethodSource("seeds")
     void consumer_divergesExactlyIfItHasReadADiscardedEvent(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
@@ -289,6 +291,7 @@ final class RestoredConsumersTest {
 
     /** Without a clone, the nodes replicate the logs, and some nodes have no replica. */
     @ParameterizedTest
+    @SystemTest
     @ValueSource(booleans = {true, false})
     void jump_reachesEveryNode(boolean clones) throws Exception {
         restore(backUpAndDiscardEvents(), "node0");
@@ -328,6 +331,7 @@ final class RestoredConsumersTest {
     }
 
     @Test
+    @SystemTest
     void corruptJump_isHealed() throws Exception {
         restore(backUpAndDiscardEvents(), "node0");
         sealFirstSegment("node0");

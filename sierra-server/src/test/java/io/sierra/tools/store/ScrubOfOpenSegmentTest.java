@@ -16,6 +16,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -94,6 +95,7 @@ final class ScrubOfOpenSegmentTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @EnumSource
     void corruption_takesOnlyItsPartitionOffline_untilARepair(Corruption corruption)
             throws IOException {

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -328,6 +329,7 @@ final class DeadlineTransferTest {
     }
 
     @Test
+    @SystemTest
     void cluster_importsAndExportsDeadlinesThroughNodesWithoutTheirPartition() throws Exception {
         for (int i = 0; i < 24; i++) {
             place("order-" + i);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,6 +47,7 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(booleans = {false, true})
     void repeatedImport_skipsExpiredLines_andAddsNewOnes(boolean isPipe) throws IOException {
         succeeds(importFrom(write("prices", 0, 600), isPipe));
@@ -58,6 +60,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
+    @SystemTest
     void shortPipeWithExpiredEvents_isRejectedAsAWhole() throws IOException {
         String line = "{\"stream\":\"%s\",\"name\":\"E\",\"payload\":1,\"timestamp\":%d}\n";
         Path file =
@@ -78,6 +81,7 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(ints = {10, 601})
     void shortPipeWithABadLine_storesNothing(int goodLines) throws IOException {
         succeeds(importFrom(write("prices", 0, 600), /* isPipe= */ true));
@@ -127,6 +131,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
+    @SystemTest
     void waitingPipe_acceptsARepeatedLine_evenAfterTheLineHasExpired() throws IOException {
         List<String> lines =
                 List.of(
@@ -200,6 +205,7 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(booleans = {false, true})
     void fileOfExpiredEvents_isRejected_evenIfStreamHasNoNewerEvent(boolean hasOlderEvent)
             throws IOException {

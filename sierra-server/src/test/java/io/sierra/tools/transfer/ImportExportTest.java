@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.tools.remote.Credentials;
 import io.sierra.tools.remote.RemoteServer;
 import io.sierra.tools.remote.RespClient;
@@ -183,6 +184,7 @@ final class ImportExportTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(
             strings = {
                 "MAILBOXFULL queue of bucket 0 is full; nothing was done, try again",

@@ -7,7 +7,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an import that fills the server's disk. */
-@IntegrationTest
+@SystemTest
 final class ImportOnFullDiskTest {
     private static final int EVENTS = 600;
     private static final int SEGMENT_BYTES = 1 << 20;

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -153,6 +154,7 @@ final class ImportPartitionKeyTest {
     }
 
     @Test
+    @SystemTest
     void trimmedLines_areNotRepeatedIfOnlyLaterLinesHaveTheKey() throws IOException {
         Path file =
                 write(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -201,6 +202,7 @@ final class SecondCopyStateTest {
     }
 
     @Test
+    @SystemTest
     void emptiedStreamWithUnknownTimes_takesNoLineTwice() throws IOException {
         Path file = directory.resolve("lines.jsonl");
         Files.writeString(file, "{\"stream\":\"s\",\"name\":\"E\",\"timestamp\":1700000000000}");

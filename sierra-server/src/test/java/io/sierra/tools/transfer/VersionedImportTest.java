@@ -9,6 +9,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import io.sierra.tools.imports.BatchLimits;
 import java.io.IOException;
@@ -412,6 +413,7 @@ final class VersionedImportTest {
     }
 
     @Test
+    @SystemTest
     void trimmedStream_getsOnlyNewLines() throws IOException {
         for (Source next : Source.values()) {
             nextStream();

@@ -10,6 +10,7 @@ import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.storage.meta.WrongSettingException;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -70,6 +71,7 @@ class S3HttpClientTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(ints = {300 << 10, S3ObjectStore.PART_BYTES, S3ObjectStore.PART_BYTES + 1})
     void earlyRejection_keepsItsError(int lengthBytes) throws IOException {
         Path file = Files.write(directory.resolve("a"), new byte[lengthBytes]);
@@ -164,6 +166,7 @@ class S3HttpClientTest {
     }
 
     @Test
+    @SystemTest
     void lateContinue_doesNotHideTheReply() throws IOException {
         String endpoint = "http://" + listen(ServerSocketFactory.getDefault());
         continuesAfterBody = true;

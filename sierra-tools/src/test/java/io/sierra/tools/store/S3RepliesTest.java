@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.sierra.backup.targets.ObjectStore;
 import io.sierra.storage.io.StorageUnavailableException;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -60,6 +61,7 @@ class S3RepliesTest {
     }
 
     @Test
+    @SystemTest
     void conditionalWrite_isRepeatedAfterThrottlingAndConflict() throws IOException {
         error(503, "SlowDown");
         error(409, "ConditionalRequestConflict");

@@ -41,6 +41,7 @@ class GroupSimulationTest {
     }
 
     @Test
+    @SystemTest
     void seed_replaysTheSameRun() throws Exception {
         List<String> previous = List.of();
         for (long seed : RandomTestSeeds.from(100, 3).toArray()) {

@@ -7,6 +7,7 @@ import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -48,6 +49,7 @@ class ProcessorSimulationTest {
     }
 
     @Test
+    @SystemTest
     void seed_replaysTheSameRun() throws Exception {
         List<String> previous = List.of();
         for (long seed : RandomTestSeeds.from(100, 3).toArray()) {

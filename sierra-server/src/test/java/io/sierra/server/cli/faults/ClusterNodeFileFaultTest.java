@@ -15,8 +15,6 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.storage.age.ClockJumpDetector;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
@@ -43,8 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * After any fault of one file on one of three nodes, no node returns a wrong reply. The node heals,
  * or the advice leads to a healthy cluster in which every node returns all events.
  */
-@IntegrationTest
-@SampledTest
+@SystemTest
 final class ClusterNodeFileFaultTest {
     private static final int NODES = 3;
     private static final int FAULTY = 1;

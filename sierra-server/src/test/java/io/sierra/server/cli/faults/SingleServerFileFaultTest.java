@@ -10,6 +10,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +79,7 @@ final class SingleServerFileFaultTest {
 
     /** An earlier release wrote no checksum, so only the log can show the wrong number. */
     @Test
+    @SystemTest
     void progressBeyondTheLastTombstone_doesNotRevealErasedEvents() throws Exception {
         Files.writeString(
                 data.resolve("buckets/00000/erased.json"),

@@ -10,6 +10,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class FeedClusterTest {
     @Test
+    @SystemTest
     void completePoll_failsOnEachNode_withOrWithoutAReplica(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 5, 3)) {
@@ -99,6 +101,7 @@ final class FeedClusterTest {
     }
 
     @Test
+    @SystemTest
     void groupConsumer_movesBetweenNodes_withItsPartitionsAndItsAck(@TempDir Path directory)
             throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 4, 3)) {
@@ -134,6 +137,7 @@ final class FeedClusterTest {
     }
 
     @Test
+    @SystemTest
     void acknowledgedEvents_neverReturn_whileConsumersJoinLeaveAndChangeNodes(
             @TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
@@ -161,6 +165,7 @@ final class FeedClusterTest {
     }
 
     @Test
+    @SystemTest
     @Timeout(value = 25, threadMode = ThreadMode.SEPARATE_THREAD)
     void groupConsumer_continuesBesidePartitionsWithoutAReplica(@TempDir Path directory)
             throws Exception {
@@ -214,6 +219,7 @@ final class FeedClusterTest {
     }
 
     @Test
+    @SystemTest
     void token_movesBetweenNodes_withoutFalseAlarms(@TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 4, 3)) {
             cluster.startAll();

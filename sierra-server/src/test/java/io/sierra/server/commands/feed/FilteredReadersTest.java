@@ -15,6 +15,7 @@ import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -85,6 +86,7 @@ final class FilteredReadersTest {
     }
 
     @Test
+    @SystemTest
     void nodeWithoutAllReplicas() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 2, 1)) {
             cluster.store = STORE;

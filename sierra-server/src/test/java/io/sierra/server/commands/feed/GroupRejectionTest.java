@@ -14,6 +14,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -631,6 +632,7 @@ final class GroupRejectionTest {
     }
 
     @Test
+    @SystemTest
     void filteredOutEvents_leaveTheLagOfAnIdleGroup() throws IOException {
         a.poll(client, "NAMES", 1, "Wanted");
         append("x0", "x1");

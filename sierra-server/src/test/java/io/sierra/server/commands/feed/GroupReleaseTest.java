@@ -13,6 +13,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -246,6 +247,7 @@ final class GroupReleaseTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @MethodSource("seeds")
     void memberThatChangesNodesAndRepeatsPolls_handlesEachEventOnceAndInOrder(
             long seed, @TempDir Path nodes) throws Exception {
