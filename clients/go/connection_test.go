@@ -26,7 +26,7 @@ const appendedRESP = "%3\r\n+stream_version\r\n:0\r\n+partition_id\r\n:0\r\n+par
 
 var defaultReplies = map[string]string{
 	"HELLO":   "%0",
-	"INFO":    "+sierradb_version:0.10.0",
+	"INFO":    "+sierradb_version:0.11.0",
 	"EAPPEND": appendedRESP,
 	"EXEC":    "*2\r\n+OK\r\n" + appendedRESP,
 	"ESVER":   "_",
@@ -156,20 +156,20 @@ func TestRoundTrips(t *testing.T) {
 }
 
 func TestOlderServerIsRejectedWithoutARetry(t *testing.T) {
-	for _, version := range []string{"0.9.0", "0.9.12-SNAPSHOT", "0.2.0"} {
+	for _, version := range []string{"0.10.0", "0.10.12-SNAPSHOT", "0.2.0"} {
 		server := startServer(t, nil, map[string]string{"INFO": "+sierradb_version:" + version})
 		client := redis.NewClient(&redis.Options{Addr: server.address})
 		for _, store := range []*Store{New(client), New(struct{ *redis.Client }{client})} {
 			_, err := store.Append(t.Context(), "a", Any, added)
 			equal(t, err, error(&Error{"ERR",
-				"the server runs SierraDB " + version + ", which is too old: upgrade the server to 0.10.0 or later"}))
+				"the server runs SierraDB " + version + ", which is too old: upgrade the server to 0.11.0 or later"}))
 		}
 	}
 }
 
 func TestNewerOrUnknownReleaseIsAccepted(t *testing.T) {
 	for _, info := range []string{
-		"+sierradb_version:0.10.0-SNAPSHOT", "+sierradb_version:1.0.0-rc.1", "+sierradb_version:dev", "-NOPERM no",
+		"+sierradb_version:0.11.0-SNAPSHOT", "+sierradb_version:1.0.0-rc.1", "+sierradb_version:dev", "-NOPERM no",
 	} {
 		var tap wiretap
 		store := tap.connect(t, &redis.Options{Addr: startServer(t, nil, map[string]string{"INFO": info}).address})

@@ -40,7 +40,7 @@ func TestOtherServersGetOnlyTheChallenge(t *testing.T) {
 		"another cluster": fakeCluster{id: "theirs", upSince: 1}.node(1),
 		"another node":    fakeCluster{id: "ours", upSince: 1}.node(0),
 		"another process": fakeCluster{id: "ours", upSince: 2}.node(1),
-		"an old release":  always("-NOAUTH Authentication required.\r\n"),
+		"needs a login":   always("-NOAUTH Authentication required.\r\n"),
 		"only OK":         always("+OK\r\n"),
 		"an endless text": always("$999999999\r\n" + strings.Repeat("x", 1<<20)),
 		"an echo":         func(words []string) string { return bulk(words[1] + words[1]) },

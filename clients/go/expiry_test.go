@@ -163,21 +163,3 @@ func TestServerFollowNeedsNoEventsBeforeItsStartTime(t *testing.T) {
 	errorIs(t, followFrom(stored.Add(time.Millisecond)), nil)
 	errorIs(t, followFrom(stored), ErrExpired)
 }
-
-func TestWorkerLogsTheFlagOfANodeWithoutComplete(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		log, rejected, pages := captureLog(t), 0, 0
-		store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
-			if strings.Contains(request, "COMPLETE") {
-				rejected++
-				return nil, parseError("INVALIDARG expected an option, but got 'COMPLETE'")
-			}
-			time.Sleep(pollBlock)
-			pages++
-			return []any{[]any{"events", []any{}, "token", "T", "caught_up", true, "expired", pages == 2}}, nil
-		})
-		errorIs(t, store.Work(within(t, time.Minute), "g", "m", Filter{}, succeed), nil)
-		equal(t, rejected, 1)
-		equal(t, strings.Count(log.String(), "has passed expired events"), 1)
-	})
-}

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -37,8 +36,7 @@ type member struct {
 	polls      session
 	extensions session
 
-	mayBeInGroup    bool
-	withoutComplete connection // the last connection whose node has rejected the option COMPLETE
+	mayBeInGroup bool
 }
 
 func newMember(store *Store, name string, options WorkOptions) *member {
@@ -77,28 +75,12 @@ func (m *member) leave(ctx context.Context, last settlement) {
 // poll settles the previous page and asks for the next.
 func (m *member) poll(ctx context.Context, previous settlement) ([]any, error) {
 	words := m.pollCommand(previous)
-	if m.options.AllowExpired {
-		return m.send(ctx, words)
+	if !m.options.AllowExpired {
+		words = append(words, "COMPLETE")
 	}
-	if m.withoutComplete == nil || m.withoutComplete != m.polls.conn {
-		replies, err := m.send(ctx, append(words, "COMPLETE"))
-		if errors.Is(err, ErrExpired) {
-			return nil, fmt.Errorf("group %s: %w; %s", m.group.name, err, expiryAdvice)
-		}
-		if !hasCode(err, "INVALIDARG") || !strings.HasSuffix(err.Error(), "but got 'COMPLETE'") {
-			return replies, err
-		}
-		m.withoutComplete = m.polls.conn
-	}
-	return m.pollWithoutComplete(ctx, words)
-}
-
-// pollWithoutComplete polls a node that can only report expired events of any stream, after it has passed them.
-func (m *member) pollWithoutComplete(ctx context.Context, words command) ([]any, error) {
 	replies, err := m.send(ctx, words)
-	if d := new(decoder); err == nil && d.boolean(d.field(replies[0], "expired")) {
-		slog.WarnContext(ctx, "sierradb: the group has passed expired events, which may match its filter; "+
-			"upgrade the server, so that the worker stops before such events", "group", m.group.name)
+	if errors.Is(err, ErrExpired) {
+		return nil, fmt.Errorf("group %s: %w; %s", m.group.name, err, expiryAdvice)
 	}
 	return replies, err
 }

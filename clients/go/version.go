@@ -10,7 +10,7 @@ import (
 )
 
 // The oldest server release that the client works with. A pre-release counts as its release.
-const minServerMajor, minServerMinor = 0, 10
+const minServerMajor, minServerMinor = 0, 11
 
 var serverVersion = regexp.MustCompile(`sierradb_version:((\d+)\.(\d+)\S*)`)
 

@@ -166,26 +166,16 @@ class Member:
             self._is_polling = False
 
     async def _next_page(self, deadline: Deadline, *arguments: Argument) -> Page:
-        """Asks each time whether the node knows COMPLETE, because the next poll can reach an upgraded node."""
-        if self.options.allow_expired:
-            return _decode_page(await self._settle(deadline, *arguments))
+        complete = () if self.options.allow_expired else ("COMPLETE",)
         try:
-            return _decode_page(await self._settle(deadline, *arguments, "COMPLETE"))
+            return _decode_page(await self._settle(deadline, *arguments, *complete))
         except SierraError as error:
             if error.code == "EXPIRED":
                 reason = str(error).removeprefix("EXPIRED ").partition("; to skip them")[0]
                 raise ExpiredError(
                     f"EXPIRED the group {self.group!r} would skip expired events ({reason}): {EXCLUDE_OR_ALLOW}"
                 ) from None
-            if not str(error).endswith("but got 'COMPLETE'"):
-                raise
-        page = _decode_page(await self._settle(deadline, *arguments))
-        if page.expired:
-            log.warning(
-                "the group %r may have skipped expired events: upgrade the server, which cannot check the filter",
-                self.group,
-            )
-        return page
+            raise
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:
         call = Call(self._pool, deadline, is_consumer=True)

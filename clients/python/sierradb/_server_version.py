@@ -10,7 +10,7 @@ from ._protocol import Command, Reply
 INFO_SERVER: Command = ("INFO", "server")
 
 _MIN_MAJOR = 0
-_MIN_MINOR = 10  # a pre-release counts as its release
+_MIN_MINOR = 11  # a pre-release counts as its release
 _VERSION = re.compile(rb"sierradb_version:((\d+)\.(\d+)\S*)")
 
 

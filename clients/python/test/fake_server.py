@@ -67,7 +67,7 @@ class FakeServer(socketserver.ThreadingTCPServer):
         self.scripts = defaultdict(deque)
         self.defaults = {
             "HELLO": {"proto": 3},
-            "INFO": "sierradb_version:0.10.0",
+            "INFO": "sierradb_version:0.11.0",
             "EAPPEND": {"stream_version": 1, "partition_id": 0, "partition_sequence": 1},
             "EMAPPEND": {"events": [{"stream_version": 1}], "partition_id": 0, "last_partition_sequence": 1},
             "ESVER": 0,

@@ -75,20 +75,20 @@ def test_timeout_reports_the_outcome_and_leaves_the_node(connect, server, second
     assert len(second_server.received("EAPPEND")) == 1
 
 
-@pytest.mark.parametrize("version", ["0.9.0", "0.9.12-SNAPSHOT", "0.2.0"])
+@pytest.mark.parametrize("version", ["0.10.0", "0.10.12-SNAPSHOT", "0.2.0"])
 def test_older_server_is_rejected_without_a_retry(connect, server, version):
     server.defaults["INFO"] = f"sierradb_version:{version}"
     with pytest.raises(SierraError) as raised:
         connect(server.url).append("cart", EVENT)
     assert str(raised.value) == (
-        f"ERR the server runs SierraDB {version}, which is too old: upgrade the server to 0.10.0 or later"
+        f"ERR the server runs SierraDB {version}, which is too old: upgrade the server to 0.11.0 or later"
     )
     assert (len(server.received("INFO")), server.received("EAPPEND")) == (1, [])
 
 
 @pytest.mark.parametrize(
     "info",
-    ["sierradb_version:0.10.0-SNAPSHOT", "sierradb_version:1.0.0-rc.1", "sierradb_version:dev", Error("NOPERM no")],
+    ["sierradb_version:0.11.0-SNAPSHOT", "sierradb_version:1.0.0-rc.1", "sierradb_version:dev", Error("NOPERM no")],
 )
 def test_newer_or_unknown_release_is_accepted(connect, server, info):
     server.defaults["INFO"] = info

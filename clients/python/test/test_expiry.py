@@ -135,15 +135,6 @@ def test_worker_can_accept_gaps(connect, server):
     assert not any("COMPLETE" in poll for poll in server.received("EFEED"))
 
 
-def test_worker_logs_a_gap_that_an_older_node_cannot_check(connect, server, caplog):
-    server.script("EFEED", Error("INVALIDARG expected an option, but got 'COMPLETE'"), page("order-1") | {"expired": 1})
-    stop = threading.Event()
-    connect(server.url).work("mail", handler=lambda event: stop.set(), stop=stop)
-    rejected, repeated, *_ = server.received("EFEED")
-    assert rejected == repeated + " COMPLETE"
-    assert "may have skipped expired events" in caplog.text
-
-
 def test_read_fails_only_if_its_range_lacks_events(connect, url, command, stream):
     store = connect(url)
     store.append(stream, *[BOOKED] * 4)

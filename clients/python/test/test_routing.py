@@ -115,7 +115,7 @@ def test_every_connection_to_a_discovered_node_begins_with_a_new_challenge(route
 
 STRANGERS = {
     "agrees to anything": b"+OK\r\n",
-    "older release": Error("NOAUTH Authentication required."),
+    "requires a login": Error("NOAUTH Authentication required."),
     "other cluster": lambda command: proof("cluster-b", 1, UP_SINCE, command[1]),
     "other node": lambda command: proof("cluster-a", 2, UP_SINCE, command[1]),
     "other process": lambda command: proof("cluster-a", 1, UP_SINCE + 1, command[1]),

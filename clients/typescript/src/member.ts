@@ -9,7 +9,7 @@ import {
   type Start,
   startArguments,
 } from "./feed.js";
-import { type Command, field, type Reply } from "./protocol.js";
+import type { Command, Reply } from "./protocol.js";
 import { type Rejection, rejectionArguments } from "./rejections.js";
 import type { Link } from "./transport.js";
 
@@ -45,8 +45,6 @@ export class Member {
   private readonly selection: Command;
   private readonly maxDeliveries?: number;
   private readonly allowsGaps: boolean;
-  /** The connections to nodes that lack the option COMPLETE. */
-  private readonly olderNodes = new WeakSet<Link>();
 
   constructor(
     private readonly group: string,
@@ -58,7 +56,7 @@ export class Member {
     this.allowsGaps = options.allowExpired ?? false;
   }
 
-  poll(
+  async poll(
     connection: Link,
     count: number,
     holds: readonly Hold[],
@@ -67,8 +65,12 @@ export class Member {
     const words = holds.flatMap(({ partition, stream }) => ["HOLD", `${partition}`, stream]);
     const waiting = blockArguments(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
     const action = [...words, "COUNT", `${count}`, ...waiting, ...FIELDS_WITH_ERASED];
-    if (this.allowsGaps) return this.send(connection, action, settlement);
-    return this.pollCompletely(connection, action, settlement);
+    if (!this.allowsGaps) action.push("COMPLETE");
+    try {
+      return await this.send(connection, action, settlement);
+    } catch (error) {
+      throw hasCode(error, "EXPIRED") ? expired(this.group, error) : error;
+    }
   }
 
   leave(connection: Link, settlement?: Settlement): Promise<Reply[]> {
@@ -79,33 +81,6 @@ export class Member {
   async extend(connection: Link, ms: number): Promise<boolean> {
     const [reply] = await connection.send([["EGROUP", this.group, "EXTEND", this.name, `${ms}`]]);
     return Boolean(reply);
-  }
-
-  /** Lets the node fail before a gap. An older node only flags the page, for any stream. */
-  private async pollCompletely(
-    connection: Link,
-    action: Command,
-    settlement?: Settlement,
-  ): Promise<Reply[]> {
-    try {
-      if (!this.olderNodes.has(connection)) {
-        return await this.send(connection, [...action, "COMPLETE"], settlement);
-      }
-    } catch (error) {
-      if (hasCode(error, "EXPIRED")) throw expired(this.group, error);
-      if (!hasCode(error, "INVALIDARG") || !error.message.endsWith("but got 'COMPLETE'"))
-        throw error;
-      this.olderNodes.add(connection);
-    }
-    const replies = await this.send(connection, action, settlement);
-    if (field(replies[0], "expired")) {
-      console.warn(
-        "sierradb: the group %j has skipped expired events, which may belong to its streams. " +
-          "With SierraDB 0.11.0 or later, the worker stops before such events",
-        this.group,
-      );
-    }
-    return replies;
   }
 
   private send(connection: Link, action: Command, settlement?: Settlement): Promise<Reply[]> {

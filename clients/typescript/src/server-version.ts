@@ -3,7 +3,7 @@ import type { Caller, Link } from "./transport.js";
 
 /** The oldest server release that the client works with. A pre-release counts as its release. */
 const MIN_MAJOR = 0;
-const MIN_MINOR = 10;
+const MIN_MINOR = 11;
 
 /**
  * Rejects a server only if it reports an older release. The release stays unknown if the user may

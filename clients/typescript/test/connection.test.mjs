@@ -195,21 +195,21 @@ for (const waitedMs of [0, 2000]) {
   });
 }
 
-for (const version of ["0.9.0", "0.9.12-SNAPSHOT", "0.2.0"]) {
+for (const version of ["0.10.0", "0.10.12-SNAPSHOT", "0.2.0"]) {
   test(`a server of ${version} is rejected without a retry`, async (t) => {
     const node = await FakeNode.start(t, { INFO: () => `sierradb_version:${version}` });
     await assert.rejects(Store.connect(node.url), {
       code: "ERR",
       message:
         `ERR the server runs SierraDB ${version}, which is too old: ` +
-        "upgrade the server to 0.10.0 or later",
+        "upgrade the server to 0.11.0 or later",
     });
     assert.equal(node.received("INFO").length, 1);
   });
 }
 
 for (const info of [
-  "sierradb_version:0.10.0-SNAPSHOT",
+  "sierradb_version:0.11.0-SNAPSHOT",
   "sierradb_version:1.0.0-rc.1",
   "sierradb_version:dev",
   new Error("NOPERM denied"),

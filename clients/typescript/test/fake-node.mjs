@@ -121,7 +121,7 @@ export class FakeNode {
     const last = this.rows.at(-1)?.[0] ?? null;
     switch (name) {
       case "INFO":
-        return "sierradb_version:0.10.0";
+        return "sierradb_version:0.11.0";
       case "ESVER":
         return last;
       case "ESCAN":

@@ -97,26 +97,6 @@ describe("with a server", { skip: !url && "STORE_URL is not set" }, () => {
   });
 });
 
-test("a worker logs a gap on a node that lacks the option COMPLETE", async (t) => {
-  const pages = [{ token: "page", events: [row(0)], expired: 1 }];
-  const { store, node, warnings } = await setUpNode(t, {
-    EFEED: (words) =>
-      words.includes("COMPLETE")
-        ? new Error("INVALIDARG expected an option, but got 'COMPLETE'")
-        : pages.shift(),
-  });
-  const handler = t.mock.fn();
-  const working = store.work("group", handler);
-  await until(() => node.received("EFEED").length > 3);
-  await Promise.all([store.close(), working]);
-  assert.equal(node.received("EFEED").filter((words) => words.includes("COMPLETE")).length, 1);
-  assert.equal(handler.mock.callCount(), 1);
-  assert.deepEqual(
-    warnings.calls.map((call) => /skipped expired events/.test(call.arguments[0])),
-    [true],
-  );
-});
-
 describe("with a scripted node", { skip: sqlite.skip }, () => {
   const filter = { names: ["Added"] };
   const tables = ["orders"];
