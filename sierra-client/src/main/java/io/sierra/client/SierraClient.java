@@ -2,7 +2,6 @@ package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.ConflictRetryQueue;
 import io.sierra.client.internal.aggregate.SnapshotFailureTracker;
-import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RemoteCall;
@@ -20,7 +19,6 @@ import io.sierra.client.internal.subscription.PartitionEndPositionCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -177,12 +175,7 @@ public final class SierraClient implements AutoCloseable {
                 Math.min(
                         lastVersion,
                         StreamCheckpointStore.lastErasableVersion(checkpointStreams(), stream));
-        Erased erased = eraser.erase(stream, firstVersion, last);
-        if (erased.events() > 0 && SnapshotStore.supports(stream)) {
-            // A server of 0.10.0 or earlier omits the snapshots for a partial range.
-            var unused = eraser.erase(SnapshotStreams.of(stream), 0, Long.MAX_VALUE);
-        }
-        return erased;
+        return eraser.erase(stream, firstVersion, last);
     }
 
     /**

@@ -115,15 +115,15 @@ final class SierraSourceConnectorTest {
     @Test
     void validation_rejectsAnOlderServer() throws IOException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual().start(() -> answerOneHandshake(listener, "0.9.0"));
+            Thread.ofVirtual().start(() -> answerOneHandshake(listener, "0.10.0"));
             String address = "127.0.0.1:" + listener.getLocalPort();
 
             Map<String, String> errors = errorsOf(settingsFor(address));
 
             assertThat(errors.get("sierra.addresses"))
                     .endsWith(
-                            "the server runs SierraDB 0.9.0, which is too old: upgrade the server"
-                                    + " to 0.10.0 or later");
+                            "the server runs SierraDB 0.10.0, which is too old: upgrade the server"
+                                    + " to 0.11.0 or later");
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 public final class MinimumServerVersion {
     private static final int MAJOR = 0;
-    private static final int MINOR = 10;
+    private static final int MINOR = 11;
 
     private static final Pattern VERSION =
             Pattern.compile("sierradb_version:((\\d{1,9})\\.(\\d{1,9})\\S*)");

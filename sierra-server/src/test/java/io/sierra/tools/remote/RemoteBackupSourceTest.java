@@ -52,7 +52,7 @@ final class RemoteBackupSourceTest {
                 assertThat(run.err())
                         .containsOnlyOnce(
                                 "the server runs SierraDB 0.9.0, which is too old: upgrade the"
-                                        + " server to 0.10.0 or later");
+                                        + " server to 0.11.0 or later");
             }
             assertThat(checks).hasValue(3);
         }

@@ -84,7 +84,7 @@ public final class SnapshotStore<S> {
     }
 
     /** Returns true if the stream id is short enough to take the snapshot suffix. */
-    public static boolean supports(String stream) {
+    private static boolean supports(String stream) {
         return Utf8.bytes(SnapshotStreams.of(stream)).length <= StreamId.MAX_LENGTH_BYTES;
     }
 

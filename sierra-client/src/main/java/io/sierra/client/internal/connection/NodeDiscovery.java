@@ -2,7 +2,6 @@ package io.sierra.client.internal.connection;
 
 import io.sierra.client.internal.Published;
 import io.sierra.client.resp.RespConnection;
-import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -182,8 +181,7 @@ final class NodeDiscovery {
                 if (fetched.reporter() >= 0 && !fetched.isUp(fetched.reporter())) {
                     return false; // a fenced node cannot speak for the cluster
                 }
-                if (map.reporter() >= 0
-                        || (fetched.reporter() >= 0 && allowsCurrentReads(opened))) {
+                if (map.reporter() >= 0 || fetched.reporter() >= 0) {
                     map = fetched;
                 }
                 return true;
@@ -191,16 +189,6 @@ final class NodeDiscovery {
         } catch (IOException e) {
             return false;
         }
-    }
-
-    /** Checks that reads can be current, which reading from several nodes requires. */
-    private static boolean allowsCurrentReads(NodeConnector.OpenedConnection opened)
-            throws IOException {
-        if (!opened.readMode().isLegacy()) {
-            return true;
-        }
-        return !(opened.connection().call("EPSEQ", 0) instanceof RespValue.Failed error
-                && RetryingCommandSender.isPermanent(error.message()));
     }
 
     private void probe(NodeAddress address) {

@@ -7,12 +7,9 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import java.io.IOException;
 import java.net.ProtocolException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
@@ -66,22 +63,13 @@ final class PipelinedConnection {
     private @Nullable SentCall firstBuffered;
     private boolean isWriterIdle;
 
-    /**
-     * A read that waits for the handshake or its barriers, and the calls after it, none of which is
-     * buffered yet.
-     */
-    private final Queue<SentCall> held = new ArrayDeque<>();
-
     private @Nullable IOException closeReason;
 
-    /** The result of the handshake; null until the connection is open. Guarded by lock. */
-    private @Nullable OpenedConnection node;
+    /** Null until the handshake has ended. Calls are buffered only then. Guarded by lock. */
+    private @Nullable ReadMode readMode;
 
-    /** The unanswered barriers, or null. Written under the lock. */
-    @Published private volatile @Nullable SentBarriers sentBarriers;
-
-    /** The barriers of the first {@code calls} held calls, which share one round trip. */
-    private record SentBarriers(SentCall before, int calls, BarrierRound round) {}
+    /** The size of the commands that wait for the handshake. Guarded by lock. */
+    private long waitingBytes;
 
     /** Written by the reader thread. */
     @Published private volatile LastActivity lastActivity = LastActivity.now(/* isReply= */ false);
@@ -118,9 +106,10 @@ final class PipelinedConnection {
             if (ended == null) {
                 SentCall sent = new SentCall(call, System.nanoTime());
                 inFlight.add(sent);
-                held.add(sent);
-                if (held.size() == 1) {
-                    release();
+                if (readMode == null) {
+                    waitingBytes += call.command.length;
+                } else {
+                    buffer(sent, readMode);
                 }
             }
         }
@@ -132,7 +121,7 @@ final class PipelinedConnection {
     private void awaitBufferSpace(long timeoutNanos) {
         long since = System.nanoTime();
         try {
-            while (bufferedBytes > MAX_BUFFERED_BYTES && closeReason == null) {
+            while (waitingBytes + bufferedBytes > MAX_BUFFERED_BYTES && closeReason == null) {
                 long leftNanos = timeoutNanos - (System.nanoTime() - since);
                 if (leftNanos <= 0) {
                     return;
@@ -144,38 +133,14 @@ final class PipelinedConnection {
         }
     }
 
-    /** Buffers the held calls, up to the first read that must wait. */
-    private void release() {
-        while (!held.isEmpty()) {
-            SentCall next = held.element();
-            OpenedConnection opened = node;
-            if (opened == null && next.call().isPlainRead) {
-                return; // only the handshake shows how the connection reads
-            }
-            if (opened != null && opened.readMode().needsBarriers(next.call())) {
-                addBarriers(next, opened);
-                return;
-            }
-            held.remove();
-            if (opened != null && opened.readMode().needsSwitch(next.call())) {
-                add(next, READWRITE);
-                add(next, next.call().command);
-                add(next, READONLY);
-            } else if (opened != null) {
-                add(next, next.call().commandIn(opened.readMode()));
-            } else {
-                add(next, next.call().command);
-            }
+    private void buffer(SentCall sent, ReadMode mode) {
+        if (mode.needsSwitch(sent.call())) {
+            add(sent, READWRITE);
+            add(sent, sent.call().command);
+            add(sent, READONLY);
+        } else {
+            add(sent, sent.call().commandIn(mode));
         }
-    }
-
-    /** Buffers the barriers of all held calls. */
-    private void addBarriers(SentCall first, OpenedConnection opened) {
-        List<? extends RemoteCall<?>> reads =
-                held.stream().map(SentCall::call).filter(opened.readMode()::needsBarriers).toList();
-        BarrierRound round = new BarrierRound(reads, opened.partitions());
-        sentBarriers = new SentBarriers(first, held.size(), round);
-        round.commands().forEach(command -> add(first, command));
     }
 
     private void add(SentCall sent, byte[] command) {
@@ -204,8 +169,9 @@ final class PipelinedConnection {
             }
             lastActivity = LastActivity.now(/* isReply= */ false);
             synchronized (lock) {
-                node = handshake;
-                release();
+                readMode = handshake.readMode();
+                waitingBytes = 0;
+                inFlight.forEach(sent -> buffer(sent, handshake.readMode()));
             }
             DaemonThreads.start(name + "-writer", () -> write(opened));
             while (true) {
@@ -299,10 +265,7 @@ final class PipelinedConnection {
             throw new ProtocolException(
                     "protocol error: received a reply without a pending request");
         }
-        SentBarriers pending = sentBarriers;
-        if (pending != null && pending.before().equals(sent)) {
-            readBarriers(pending, in, mode);
-        } else if (mode.needsSwitch(sent.call())) {
+        if (mode.needsSwitch(sent.call())) {
             in.skip(); // READWRITE
             readResult(sent, in);
             in.skip(); // READONLY
@@ -316,7 +279,9 @@ final class PipelinedConnection {
         String first = call.readLeadingReplies(in);
         if (in.peek() == '-') {
             String last = in.error();
-            reject(sent, first == null ? withoutAbort(last) : first);
+            if (inFlight.remove(sent)) { // otherwise the connection was closed and the call resent
+                session.onRejected(call, first == null ? withoutAbort(last) : first);
+            }
             return;
         }
         try {
@@ -328,39 +293,6 @@ final class PipelinedConnection {
         if (inFlight.remove(sent)) {
             session.onReply(call);
         }
-    }
-
-    private void reject(SentCall sent, String rejection) {
-        if (inFlight.remove(sent)) { // otherwise the connection was closed and the call resent
-            session.onRejected(sent.call(), rejection);
-        }
-    }
-
-    /**
-     * Consumes the replies to a round of barriers. Rejects the calls whose barrier has failed
-     * temporarily, and sends the other calls of the round.
-     */
-    private void readBarriers(SentBarriers pending, RespReader in, ReadMode mode)
-            throws IOException {
-        pending.round().readReplies(in);
-        Map<SentCall, String> rejected = new LinkedHashMap<>();
-        synchronized (lock) {
-            sentBarriers = null;
-            for (int i = 0; i < pending.calls(); i++) {
-                SentCall next = held.remove();
-                String failure =
-                        mode.needsBarriers(next.call())
-                                ? pending.round().failureOf(next.call())
-                                : null;
-                if (failure == null) {
-                    add(next, next.call().commandIn(mode));
-                } else {
-                    rejected.put(next, failure);
-                }
-            }
-            release();
-        }
-        rejected.forEach(this::reject);
     }
 
     /** Strips the {@code EXECABORT} prefix, exposing the error that aborted the transaction. */

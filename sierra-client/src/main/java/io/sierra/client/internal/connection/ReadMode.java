@@ -10,23 +10,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * How a connection reads. If the application or the node has chosen local reads, only the
  * application's queries are local, because a stale lookup could make a processor skip an event.
- *
- * @param isLocal true if queries may be stale
- * @param isLegacy true for a cluster node of 0.10.0, which answers plain reads from its own data
  */
-public record ReadMode(boolean isLocal, boolean isLegacy) {
-    /** Returns true if a call is current only after an {@code EPSEQ} of its partitions. */
-    boolean needsBarriers(RemoteCall<?> call) {
-        return isLegacy && mustBeCurrent(call);
-    }
+public enum ReadMode {
+    CURRENT,
+
+    /** Queries may be stale. */
+    LOCAL;
 
     /** Returns true if a call is current only between {@code READWRITE} and {@code READONLY}. */
     boolean needsSwitch(RemoteCall<?> call) {
-        return isLocal && !isLegacy && mustBeCurrent(call);
-    }
-
-    private boolean mustBeCurrent(RemoteCall<?> call) {
-        return call.isPlainRead && !(isLocal && call.isQuery);
+        return this == LOCAL && call.isPlainRead && !call.isQuery;
     }
 
     /** Selects the mode of each new connection of a client. Thread-safe. */
@@ -50,25 +43,22 @@ public record ReadMode(boolean isLocal, boolean isLegacy) {
 
         ReadMode select(RespConnection connection, RespValue.Dictionary hello) throws IOException {
             ReadMode mode = negotiate(connection, hello);
-            isLocal = mode.isLocal();
+            isLocal = mode == LOCAL;
             return mode;
         }
 
         private ReadMode negotiate(RespConnection connection, RespValue.Dictionary hello)
                 throws IOException {
             if (!hello.entries().containsKey("node")) { // a single server is always current
-                return new ReadMode(/* isLocal= */ false, /* isLegacy= */ false);
-            }
-            if (!hello.entries().containsKey("reads")) {
-                return new ReadMode(/* isLocal= */ prefersLocal, /* isLegacy= */ true);
+                return CURRENT;
             }
             boolean readsLocally =
                     hello.text("reads").equals("local")
                             || (prefersLocal && requestLocalReads(connection));
-            return new ReadMode(/* isLocal= */ readsLocally, /* isLegacy= */ false);
+            return readsLocally ? LOCAL : CURRENT;
         }
 
-        /** Returns false if the user lacks the permission, which 0.10.0 did not ask for. */
+        /** Returns false if the user lacks the permission. */
         private boolean requestLocalReads(RespConnection connection) throws IOException {
             if (!(connection.call("READONLY") instanceof RespValue.Failed error)) {
                 return true;

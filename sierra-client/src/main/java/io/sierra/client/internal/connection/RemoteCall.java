@@ -165,7 +165,7 @@ public final class RemoteCall<T> {
     }
 
     byte[] commandIn(ReadMode mode) {
-        return mode.isLocal() && localCommand != null ? localCommand : command;
+        return mode == ReadMode.LOCAL && localCommand != null ? localCommand : command;
     }
 
     boolean isAppend() {

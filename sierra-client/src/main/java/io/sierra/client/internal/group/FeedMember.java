@@ -49,9 +49,6 @@ final class FeedMember extends GroupMember {
     /** True from the first poll until the member has left, or a newer filter has removed it. */
     private boolean isMember;
 
-    /** False if gaps are allowed, or the current node is older than 0.11.0. */
-    private boolean asksForComplete;
-
     /** The page whose handlers are running, or null. */
     @Published private volatile @Nullable FeedPage running;
 
@@ -82,11 +79,15 @@ final class FeedMember extends GroupMember {
 
     @Override
     void work(RespConnection server) throws IOException {
-        asksForComplete = !settings.allowsExpired;
+        List<Object> options =
+                new ArrayList<>(List.of("COUNT", PAGE_EVENTS, "BLOCK", BLOCK_MILLIS));
+        if (!settings.allowsExpired) {
+            options.add("COMPLETE");
+        }
         while (!isClosed()) {
             group.configure();
             isMember = true;
-            String error = poll(server, "COUNT", PAGE_EVENTS, "BLOCK", BLOCK_MILLIS);
+            String error = poll(server, options);
             if (error == null) {
                 pool.onState().accept(SubscriptionTask.RUNNING);
                 handlePage();
@@ -100,13 +101,10 @@ final class FeedMember extends GroupMember {
     }
 
     /** Settles the page, and replaces it with the next one. Returns the error reply, if any. */
-    private @Nullable String poll(RespConnection server, Object... options) throws IOException {
+    private @Nullable String poll(RespConnection server, List<Object> options) throws IOException {
         List<Object> words = new ArrayList<>(settings.pollCommand(name));
         words.addAll(page.settlement());
-        words.addAll(List.of(options));
-        if (asksForComplete) {
-            words.add("COMPLETE");
-        }
+        words.addAll(options);
         server.write(words);
         server.flush();
         if (server.reader().peek() == '-') {
@@ -121,9 +119,7 @@ final class FeedMember extends GroupMember {
     /** Reports a permanent error to the pool, which closes this member, so that it still leaves. */
     private void onError(String error) throws IOException {
         Matcher newer = NEWER_FILTER.matcher(error);
-        if (asksForComplete && error.endsWith("but got 'COMPLETE'")) {
-            asksForComplete = false;
-        } else if (newer.find() && Long.parseLong(newer.group(1)) > settings.filterVersion) {
+        if (newer.find() && Long.parseLong(newer.group(1)) > settings.filterVersion) {
             isMember = false; // even a poll with LEAVE could roll the filter back
             awaitRollback();
         } else if (error.startsWith("EXPIRED ")) {
@@ -141,8 +137,7 @@ final class FeedMember extends GroupMember {
     }
 
     private void leave(RespConnection server) throws IOException {
-        asksForComplete = false;
-        String error = poll(server, "LEAVE");
+        String error = poll(server, List.of("LEAVE"));
         if (error != null && RetryingCommandSender.isRetryable(error)) {
             throw new IOException(error);
         }
@@ -150,13 +145,6 @@ final class FeedMember extends GroupMember {
     }
 
     private void handlePage() {
-        if (page.skipsExpired() && !asksForComplete && !settings.allowsExpired) {
-            LOG.log(
-                    Level.WARNING,
-                    "{0} may have skipped expired events: only nodes of version 0.11.0 or later can"
-                            + " prevent that",
-                    settings);
-        }
         long startNanos = System.nanoTime();
         running = page;
         for (StoredEvent event : page.events()) {

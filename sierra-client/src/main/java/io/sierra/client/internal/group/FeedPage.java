@@ -1,7 +1,6 @@
 package io.sierra.client.internal.group;
 
 import io.sierra.client.resp.RespReader;
-import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ final class FeedPage {
 
     private final List<StoredEvent> events;
     private final String token;
-    private final boolean skipsExpired;
 
     /** For each stream that must wait, the words that return its first unhandled event. */
     private final Map<StreamKey, List<Object>> rejections = new LinkedHashMap<>();
@@ -29,30 +27,27 @@ final class FeedPage {
         }
     }
 
-    private FeedPage(List<StoredEvent> events, String token, boolean skipsExpired) {
+    private FeedPage(List<StoredEvent> events, String token) {
         this.events = events;
         this.token = token;
-        this.skipsExpired = skipsExpired;
     }
 
     /** Returns the page before the first poll. */
     static FeedPage none() {
-        return new FeedPage(List.of(), "", /* skipsExpired= */ false);
+        return new FeedPage(List.of(), "");
     }
 
     static FeedPage read(RespReader in) throws IOException {
         List<StoredEvent> events = List.of();
         String token = "";
-        boolean skipsExpired = false;
         for (long fields = in.number(); fields > 0; fields--) {
             switch (in.text()) {
                 case "events" -> events = StoredEvent.readAll(in);
                 case "token" -> token = in.text();
-                case "expired" -> skipsExpired = in.read().equals(new RespValue.Bool(true));
                 default -> in.skip();
             }
         }
-        return new FeedPage(events, token, skipsExpired);
+        return new FeedPage(events, token);
     }
 
     List<StoredEvent> events() {
@@ -61,10 +56,6 @@ final class FeedPage {
 
     List<StoredEvent> handled() {
         return handled;
-    }
-
-    boolean skipsExpired() {
-        return skipsExpired;
     }
 
     /** Returns true if an earlier event of the same stream is rejected or released. */

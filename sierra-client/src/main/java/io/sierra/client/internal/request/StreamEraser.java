@@ -13,10 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/**
- * Erases the payloads and metadata of a stream's events with the {@code EERASE} command. One
- * instance serves streams that share a partition key.
- */
+/** Erases the payloads and metadata of a stream's events with the {@code EERASE} command. */
 public final class StreamEraser {
     /** Separates tombstone ids from the ids of events appended with the same command id. */
     private static final String TOMBSTONE_ID_PREFIX = "$erased ";

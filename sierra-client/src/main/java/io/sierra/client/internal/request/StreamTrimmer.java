@@ -2,7 +2,6 @@ package io.sierra.client.internal.request;
 
 import io.sierra.client.CommandId;
 import io.sierra.client.Erased;
-import io.sierra.client.RefusedException;
 import io.sierra.client.TrimMode;
 import io.sierra.client.Trimmed;
 import io.sierra.client.internal.connection.RemoteCall;
@@ -47,20 +46,12 @@ public final class StreamTrimmer {
 
     /** Like {@link #start}, but waits for the result. */
     public Trimmed trim(CommandId id, TrimMode mode, Object... extent) {
+        List<Object> words = commandOf(id, extent);
         if (Objects.requireNonNull(mode, "mode") == TrimMode.FORCE) {
-            List<Object> words = commandOf(id, extent);
             words.add("FORCE");
-            try {
-                return dispatcher.await(send(words));
-            } catch (RefusedException e) {
-                // A server before 0.11.0 rejects the option, and never waits for groups.
-                if (!String.valueOf(e.getMessage()).endsWith("but got 'FORCE'")) {
-                    throw e;
-                }
-            }
+            return dispatcher.await(send(words));
         }
-        RemoteCall<Trimmed> call =
-                RemoteCall.waiting(commandOf(id, extent), key.hash(), this::read);
+        RemoteCall<Trimmed> call = RemoteCall.waiting(words, key.hash(), this::read);
         return dispatcher.await(dispatcher.start(call));
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.client.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -21,7 +22,6 @@ final class CurrentReadsTest {
     private static final String CLUSTER =
             "+num_partitions\r\n:2\r\n+node\r\n:0\r\n+cluster_id\r\n+c\r\n";
     private static final String SINGLE_SERVER = "%1\r\n+num_partitions\r\n:2\r\n";
-    private static final String LEGACY_NODE = "%3\r\n" + CLUSTER;
     private static final String CURRENT_NODE = "%4\r\n" + CLUSTER + "+reads\r\n+current\r\n";
     private static final String LOCAL_NODE = "%4\r\n" + CLUSTER + "+reads\r\n+local\r\n";
 
@@ -29,10 +29,7 @@ final class CurrentReadsTest {
     private static final String NO_PERMISSION = "-NOPERM no permissions\r\n";
     private static final RespValue RESULT = new RespValue.Int(7);
 
-    /** The commands other than those of the handshake. */
-    private final List<String> received = new CopyOnWriteArrayList<>();
-
-    /** The same commands by connection, because the node discovery opens one at any time. */
+    /** The commands after each handshake. The node discovery opens a connection at any time. */
     private final Map<Thread, List<String>> receivedByConnection = new ConcurrentHashMap<>();
 
     private Function<List<String>, String> replies(String hello) {
@@ -45,14 +42,13 @@ final class CurrentReadsTest {
             if (command.startsWith("HELLO") || command.startsWith("INFO")) {
                 return hello;
             }
-            received.add(command);
             receivedByConnection
                     .computeIfAbsent(Thread.currentThread(), thread -> new CopyOnWriteArrayList<>())
                     .add(command);
             if (command.equals(failing)) {
                 return failure;
             }
-            return command.startsWith("READ") || command.startsWith("EPSEQ") ? "+OK\r\n" : ":7\r\n";
+            return command.startsWith("READ") ? "+OK\r\n" : ":7\r\n";
         };
     }
 
@@ -74,22 +70,27 @@ final class CurrentReadsTest {
         return RemoteCall.query(List.of("EPSCAN", partition), partition, RespReader::read);
     }
 
+    private static RemoteCall<RespValue> lookup() {
+        return RemoteCall.read(List.of("EGET"), RemoteCall.ANY_PARTITION, RespReader::read);
+    }
+
+    private List<String> commandsOfLookupConnection() {
+        return receivedByConnection.values().stream()
+                .filter(ofConnection -> ofConnection.contains("EGET"))
+                .findAny()
+                .orElseThrow();
+    }
+
     /** Runs a query and a lookup, and returns their connection's commands up to the next call. */
     private List<String> commandsOfReads(
             boolean readsLocally, Function<List<String>, String> replies) throws IOException {
         try (FakeNode node = new FakeNode();
                 RetryingCommandSender dispatcher = dispatcher(readsLocally, node.address)) {
             node.serve(replies);
-            RemoteCall<RespValue> lookup =
-                    RemoteCall.read(List.of("EGET"), RemoteCall.ANY_PARTITION, RespReader::read);
             assertThat(dispatcher.call(scan(1))).isEqualTo(RESULT);
-            assertThat(dispatcher.call(lookup)).isEqualTo(RESULT);
+            assertThat(dispatcher.call(lookup())).isEqualTo(RESULT);
             assertThat(dispatcher.ping().join()).isEqualTo(RESULT);
-            List<String> commands =
-                    receivedByConnection.values().stream()
-                            .filter(ofConnection -> ofConnection.contains("EGET"))
-                            .findAny()
-                            .orElseThrow();
+            List<String> commands = commandsOfLookupConnection();
             return commands.subList(0, commands.indexOf("PING"));
         }
     }
@@ -129,33 +130,28 @@ final class CurrentReadsTest {
     }
 
     @Test
-    void legacyNode_getsBarriersBeforeEachRead_evenIfTheUserMayNotSendThem() throws IOException {
-        assertThat(
-                        commandsOfReads(
-                                /* readsLocally= */ false,
-                                replies(LEGACY_NODE, "EPSEQ 1", NO_PERMISSION)))
-                .containsExactly("EPSEQ 1", "EPSCAN 1", "EPSEQ 0", "EPSEQ 1", "EGET");
-    }
-
-    @Test
-    void legacyNode_withLocalReads_getsBarriersOnlyBeforeLookups() throws IOException {
-        assertThat(commandsOfReads(/* readsLocally= */ true, replies(LEGACY_NODE)))
-                .containsExactly("EPSCAN 1", "EPSEQ 0", "EPSEQ 1", "EGET");
-    }
-
-    @Test
-    void failedBarrier_holdsBackOnlyTheReadsOfItsPartition() throws IOException {
+    void readsBeforeTheHandshake_areSentInOrder_inTheModeOfTheConnection() throws IOException {
         try (FakeNode node = new FakeNode();
                 RetryingCommandSender dispatcher =
                         dispatcher(/* readsLocally= */ false, node.address)) {
-            List<CompletableFuture<RespValue>> blocked =
-                    List.of(dispatcher.start(scan(0)), dispatcher.start(scan(0)));
-            CompletableFuture<RespValue> healthy = dispatcher.start(scan(1));
-            node.serve(replies(LEGACY_NODE, "EPSEQ 0", NO_QUORUM)); // all calls await the handshake
+            List<CompletableFuture<RespValue>> reads =
+                    List.of(dispatcher.start(lookup()), dispatcher.start(scan(1)));
+            node.serve(replies(LOCAL_NODE));
 
-            assertThat(healthy.join()).isEqualTo(RESULT);
-            assertThat(blocked).noneMatch(CompletableFuture::isDone);
-            assertThat(received).contains("EPSEQ 0", "EPSEQ 1").doesNotContain("EPSCAN 0");
+            assertThat(reads).map(CompletableFuture::join).containsOnly(RESULT);
+            assertThat(commandsOfLookupConnection())
+                    .containsExactly("READWRITE", "EGET", "READONLY", "EPSCAN 1");
+        }
+    }
+
+    /** Such a node is too old, but the user may lack the permission for the version check. */
+    @Test
+    void nodeThatReportsNoReadMode_isNotUsed() throws IOException {
+        try (FakeNode node = new FakeNode()) {
+            node.serve(replies("%3\r\n" + CLUSTER));
+
+            assertThatThrownBy(() -> node.connector(/* discovers= */ false).open(node.address))
+                    .hasMessage("the server's reply has no field reads");
         }
     }
 

@@ -29,13 +29,13 @@ final class MinimumServerVersionTest {
 
     @Test
     void olderServer_isRejectedWithoutARetry() throws IOException {
-        for (String version : List.of("0.9.0", "0.9.12-SNAPSHOT", "0.2.0")) {
+        for (String version : List.of("0.10.0", "0.10.12-SNAPSHOT", "0.2.0")) {
             try (FakeNode node = new FakeNode()) {
                 assertThatThrownBy(() -> connect(node, "+sierradb_version:" + version))
                         .isInstanceOf(RefusedException.class)
                         .hasMessageStartingWith(
                                 "ERR the server runs SierraDB %s, which is too old: upgrade the"
-                                        + " server to 0.10.0 or later",
+                                        + " server to 0.11.0 or later",
                                 version);
                 assertThat(received).containsExactly("HELLO", "INFO");
             }
@@ -46,8 +46,8 @@ final class MinimumServerVersionTest {
     void newerOrUnknownRelease_isAccepted_andCheckedOnlyInTheHandshake() throws IOException {
         for (String info :
                 List.of(
-                        "+sierradb_version:0.10.0",
-                        "+sierradb_version:0.10.0-SNAPSHOT",
+                        "+sierradb_version:0.11.0",
+                        "+sierradb_version:0.11.0-SNAPSHOT",
                         "+sierradb_version:1.0.0-rc.1",
                         "+sierradb_version:dev",
                         "-NOPERM this user has no permissions to run the 'info' command")) {

@@ -110,7 +110,16 @@ final class NodeSessionTest {
 
     @Test
     void bypass_inACluster_neverLetsAnAppendOvertakeItsPartition() throws IOException {
-        String hello = "%3\r\n+num_partitions\r\n:2\r\n+node\r\n:0\r\n+cluster_id\r\n+c\r\n";
+        String hello =
+                "%4\r\n"
+                    + "+num_partitions\r\n"
+                    + ":2\r\n"
+                    + "+node\r\n"
+                    + ":0\r\n"
+                    + "+cluster_id\r\n"
+                    + "+c\r\n"
+                    + "+reads\r\n"
+                    + "+current\r\n";
         try (FakeNode node = new FakeNode();
                 RetryingCommandSender dispatcher =
                         node.dispatcher(node.connector(/* discovers= */ false), 2)) {
