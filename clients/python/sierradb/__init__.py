@@ -1,7 +1,7 @@
 """Decisions, feeds and workers for SierraDB. Start with `Store.connect` or `AsyncStore.connect`."""
 
 from ._async_store import AsyncStore
-from ._base_worker import time_left
+from ._consumers.base_worker import time_left
 from ._decision import Outcome
 from ._errors import (
     DiskFullError,
@@ -19,8 +19,8 @@ from ._errors import (
 )
 from ._events import Event, NewEvent
 from ._feed import Delay, Filter, Page, Park
-from ._snapshots import Snapshots
 from ._store import Store
+from ._streams.snapshots import Snapshots
 from ._transaction import AsyncTransaction, Transaction
 
 __all__ = [

@@ -6,27 +6,27 @@ from typing import Concatenate, Self, overload
 
 from redis.asyncio import Redis
 
-from . import _reads, _writes
-from ._async_worker import AsyncWorker
 from ._base_store import BaseStore
-from ._blocking import refuse_generator
+from ._concurrency.blocking import refuse_generator
+from ._consumers.async_worker import AsyncWorker
+from ._consumers.follower import Follower
+from ._consumers.member import Handler, Member, WorkOptions, require_handler
 from ._decision import Execution, Outcome
-from ._endpoint import Endpoint
 from ._events import Event, NewEvent
 from ._feed import ALL_EVENTS, Filter, Page, Start
-from ._fold import Evolve, Fold
-from ._follower import Follower
-from ._initial_state import Initial
 from ._json import Json
-from ._member import Handler, Member, WorkOptions, require_handler
-from ._page_handlers import ProjectionHandler
-from ._projection import Projection, ProjectOptions
-from ._read_model_wait import ReadModelWait
-from ._reads import Range
-from ._reset import Reset, ResetOptions
-from ._router import Router
-from ._session import Db
-from ._snapshots import Snapshots
+from ._projection.page_handlers import ProjectionHandler
+from ._projection.projection import Projection, ProjectOptions
+from ._projection.reset import Reset, ResetOptions
+from ._projection.sql.session import Db
+from ._projection.wait import ReadModelWait
+from ._routing.endpoint import Endpoint
+from ._routing.router import Router
+from ._streams import reads, writes
+from ._streams.fold import Evolve, Fold
+from ._streams.initial_state import Initial
+from ._streams.reads import Range
+from ._streams.snapshots import Snapshots
 from ._transaction import AsyncTransaction, run_async_decision
 
 
@@ -58,18 +58,18 @@ class AsyncStore(BaseStore):
 
     async def append(self, stream: str, event: NewEvent, *more: NewEvent, expected: int | None = None) -> int:
         """Appends events atomically, and returns the last version. See `Store.append`."""
-        return await _writes.append(self._new_call(), stream, (event, *more), expected)
+        return await writes.append(self._new_call(), stream, (event, *more), expected)
 
     async def read(
         self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
     ) -> list[Event]:
         """Returns the events of a stream, oldest first. See `Store.read`."""
-        (events,) = await _reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed)
+        (events,) = await reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed)
         return events
 
     async def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
-        return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed)
+        return await reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed)
 
     async def fold[T](
         self,
@@ -85,7 +85,7 @@ class AsyncStore(BaseStore):
 
     async def erase(self, stream: str) -> int:
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
-        return await _writes.erase(self._new_call(), stream)
+        return await writes.erase(self._new_call(), stream)
 
     async def decide[**P, T](
         self, decision: Callable[Concatenate[AsyncTransaction, P], Awaitable[T]], /, *args: P.args, **kwargs: P.kwargs

@@ -4,14 +4,14 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 
-from ._call import Call, log
 from ._errors import SierraError, TrimmedError, WrongVersionError
 from ._events import Event, NewEvent, reparse
-from ._fold import Fold, Overtaken
 from ._metadata import Metadata
 from ._protocol import EMPTY, Command
-from ._reads import History, Range, current_versions, load
-from ._writes import Appended, Write, commit, condition, try_append_many
+from ._routing.call import Call, log
+from ._streams.fold import Fold, Overtaken
+from ._streams.reads import History, Range, current_versions, load
+from ._streams.writes import Appended, Write, commit, condition, try_append_many
 
 
 class Attempt:

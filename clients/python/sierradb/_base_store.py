@@ -5,11 +5,11 @@ import threading
 from collections.abc import Callable
 from typing import ClassVar
 
-from ._call import Call
-from ._deadline import Deadline, require_seconds
-from ._endpoint import Endpoint
-from ._pool import AsyncPool, BlockingPool, Pool
-from ._router import Router
+from ._concurrency.deadline import Deadline, require_seconds
+from ._routing.call import Call
+from ._routing.endpoint import Endpoint
+from ._routing.pool import AsyncPool, BlockingPool, Pool
+from ._routing.router import Router
 from ._tracing import tracing_for
 
 

@@ -4,14 +4,14 @@ import hashlib
 from dataclasses import dataclass, field
 
 from ._attempt import Attempt
-from ._call import Call
+from ._concurrency.turns import Contender
 from ._errors import KeyReusedError, RetryTimeoutError, SierraError
 from ._events import ERASED, Event, NewEvent
 from ._json import Json, parse, serialize
 from ._metadata import Metadata
-from ._reads import Range
-from ._turns import Contender
-from ._writes import Appended
+from ._routing.call import Call
+from ._streams.reads import Range
+from ._streams.writes import Appended
 
 RECEIPT = "RequestCompleted"
 

@@ -11,7 +11,7 @@ from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapProp
 from ._errors import ProjectionError
 from ._events import Event, fields_of
 from ._feed import Delay
-from ._page_handlers import Stopped
+from ._projection.page_handlers import Stopped
 from ._tracing import Tracing
 
 _W3C = TraceContextTextMapPropagator()

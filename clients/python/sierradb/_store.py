@@ -8,28 +8,28 @@ from typing import Concatenate, Self, overload
 from redis import Redis
 from redis.asyncio import Redis as AsyncRedis
 
-from . import _reads, _writes
 from ._base_store import BaseStore
-from ._blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
+from ._concurrency.blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
+from ._consumers.follower import Follower
+from ._consumers.member import Handler, Member, WorkOptions, require_handler
+from ._consumers.worker import Worker
 from ._decision import Execution, Outcome
-from ._endpoint import Endpoint
 from ._events import Event, NewEvent
 from ._feed import ALL_EVENTS, Filter, Page, Start
-from ._fold import Evolve, Fold
-from ._follower import Follower
-from ._initial_state import Initial
 from ._json import Json
-from ._member import Handler, Member, WorkOptions, require_handler
-from ._page_handlers import ProjectionHandler
-from ._projection import Projection, ProjectOptions
-from ._read_model_wait import ReadModelWait
-from ._reads import Range
-from ._reset import Reset, ResetOptions
-from ._router import Router
-from ._session import Db
-from ._snapshots import Snapshots
+from ._projection.page_handlers import ProjectionHandler
+from ._projection.projection import Projection, ProjectOptions
+from ._projection.reset import Reset, ResetOptions
+from ._projection.sql.session import Db
+from ._projection.wait import ReadModelWait
+from ._routing.endpoint import Endpoint
+from ._routing.router import Router
+from ._streams import reads, writes
+from ._streams.fold import Evolve, Fold
+from ._streams.initial_state import Initial
+from ._streams.reads import Range
+from ._streams.snapshots import Snapshots
 from ._transaction import Transaction
-from ._worker import Worker
 
 
 class Store(BaseStore):
@@ -61,7 +61,7 @@ class Store(BaseStore):
         Raises:
             WrongVersionError: The stream is not at the version `expected`, which is -1 for an empty stream.
         """
-        return run(_writes.append(self._new_call(), stream, (event, *more), expected))
+        return run(writes.append(self._new_call(), stream, (event, *more), expected))
 
     def read(
         self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
@@ -76,12 +76,12 @@ class Store(BaseStore):
         Raises:
             TrimmedError: Requested events have expired.
         """
-        (events,) = run(_reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed))
+        (events,) = run(reads.read(self._new_call(), [Range.of(stream, after, last)], allow_trimmed))
         return events
 
     def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
-        return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed))
+        return run(reads.read(self._new_call(), [Range.of(stream) for stream in streams], allow_trimmed))
 
     def fold[T](
         self,
@@ -109,7 +109,7 @@ class Store(BaseStore):
 
     def erase(self, stream: str) -> int:
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
-        return run(_writes.erase(self._new_call(), stream))
+        return run(writes.erase(self._new_call(), stream))
 
     def decide[**P, T](
         self, decision: Callable[Concatenate[Transaction, P], T], /, *args: P.args, **kwargs: P.kwargs

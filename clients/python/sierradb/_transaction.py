@@ -7,13 +7,13 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ._attempt import Attempt
-from ._blocking import resolve, run
+from ._concurrency.blocking import resolve, run
 from ._errors import SierraError
 from ._events import Event, NewEvent
-from ._fold import Evolve, Fold
-from ._initial_state import Initial
-from ._reads import Range
-from ._snapshots import Snapshots
+from ._streams.fold import Evolve, Fold
+from ._streams.initial_state import Initial
+from ._streams.reads import Range
+from ._streams.snapshots import Snapshots
 
 _NOT_AWAITED = "the decision has not awaited a read: declare it with async def, and write await tx.read(...)"
 

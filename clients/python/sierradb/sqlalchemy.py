@@ -2,7 +2,7 @@
 
 from sqlalchemy import Column, MetaData, Table, Text
 
-from ._dialect import TABLE
+from ._projection.sql.dialect import TABLE
 
 __all__ = ["checkpoint_table"]
 

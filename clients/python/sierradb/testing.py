@@ -8,16 +8,16 @@ from typing import NoReturn
 
 from ._async_store import AsyncStore
 from ._base_store import BaseStore
-from ._connection import Connection
-from ._deadline import Deadline
-from ._endpoint import Endpoint
+from ._concurrency.deadline import Deadline
+from ._concurrency.signal import CrossLoopSignal, Signal
 from ._errors import SierraError
-from ._memory_server import MemoryServer
-from ._node import Node
-from ._pool import AsyncPool, BlockingPool, Pool
+from ._memory.server import MemoryServer
 from ._protocol import Command, Reply
-from ._router import Router
-from ._signal import CrossLoopSignal, Signal
+from ._routing.connection import Connection
+from ._routing.endpoint import Endpoint
+from ._routing.node import Node
+from ._routing.pool import AsyncPool, BlockingPool, Pool
+from ._routing.router import Router
 from ._store import Store
 
 __all__ = ["AsyncMemoryStore", "MemoryStore"]

@@ -128,7 +128,7 @@ def catch_up(store, stream, outcome):
 @pytest.fixture
 def start(store, stream, outcome, open_db, monkeypatch):
     """Starts an instance of the read model in a thread, and returns its future."""
-    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._consumers.follower.BLOCK_MILLIS", 20)
     with ThreadPoolExecutor(8) as threads:
 
         def start(db=open_db, handler=insert, *, name="bookings", version=0, tables=TABLES, **options):

@@ -5,7 +5,7 @@ import ssl
 from itertools import count
 
 from fake_server import FakeServer
-from sierradb._partition_key import partition_of
+from sierradb._routing.partition_key import partition_of
 
 UP_SINCE = 1700000000000
 

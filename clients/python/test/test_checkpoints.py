@@ -172,7 +172,7 @@ def test_uncontested_new_version_holds_no_lock_while_other_tasks_run(url, versio
 def test_superseded_instance_waits_logs_and_never_continues(
     store, start, catch_up, version, outcome, book, dsn, open_db, caplog, monkeypatch
 ):
-    monkeypatch.setattr("sierradb._projection._SUPERSEDED_WARNING_SECONDS", 0.02)
+    monkeypatch.setattr("sierradb._projection.projection._SUPERSEDED_WARNING_SECONDS", 0.02)
     stop = threading.Event()
     with ConnectionPool(dsn, min_size=2, open=False) as pool:
         old = start(pool, stop=stop)

@@ -12,7 +12,7 @@ import redis
 from bookings import until
 from fake_cluster import stream_in
 from sierradb import AsyncStore, NewEvent, Store
-from sierradb._router import Router
+from sierradb._routing.router import Router
 
 PASSWORD = "s3cret-of-the-test"
 PARTITIONS = 6

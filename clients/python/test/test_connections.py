@@ -9,8 +9,8 @@ import pytest
 import redis
 from fake_server import DISCONNECT, SILENCE, Error
 from sierradb import AsyncStore, DiskFullError, NewEvent, RetryTimeoutError, SierraError, Store, WrongVersionError
-from sierradb._permits import Permits
-from sierradb._signal import AsyncSignal
+from sierradb._concurrency.permits import Permits
+from sierradb._concurrency.signal import AsyncSignal
 
 EVENT = NewEvent("Added")
 TABLE = (Path(__file__).parents[2] / "error-replies.tsv").read_text(encoding="utf-8")
@@ -175,7 +175,7 @@ def test_canceled_calls_reveal_a_silent_node(server, second_server, monkeypatch,
                 await until_received(server, silent_from, count)
                 call.cancel()
                 await asyncio.wait([call])
-                monkeypatch.setattr("sierradb._router.monotonic", lambda: time.monotonic() + 10)
+                monkeypatch.setattr("sierradb._routing.router.monotonic", lambda: time.monotonic() + 10)
             await store.append("cart", EVENT)
 
     asyncio.run(asyncio.wait_for(main(), 30))
@@ -221,6 +221,6 @@ def test_connections_share_a_tls_context(connect, server, monkeypatch):
 
 @pytest.mark.parametrize("fault", [DISCONNECT, SILENCE])
 def test_works_without_private_attributes(connect, server, second_server, monkeypatch, fault):
-    monkeypatch.setattr("sierradb._connection._private", lambda *arguments: None)
+    monkeypatch.setattr("sierradb._routing.connection._private", lambda *arguments: None)
     server.script("EAPPEND", fault)
     assert connect(server.url + "?socket_timeout=0.2", second_server.url).append("cart", EVENT, EVENT) == 1

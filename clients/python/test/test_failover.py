@@ -34,10 +34,10 @@ def project(connect, url, stream, outcome):
 @pytest.fixture
 def impatient(monkeypatch):
     """Probes a handler's backend almost immediately."""
-    monkeypatch.setattr("sierradb._watchdog._CHECK_SECONDS", 0.01)
+    monkeypatch.setattr("sierradb._concurrency.watchdog._CHECK_SECONDS", 0.01)
     for limit in ("CHECK", "PATIENCE", "PROBE_INTERVAL"):
-        monkeypatch.setattr(f"sierradb._handler_watch._{limit}_SECONDS", 0.01)
-    monkeypatch.setattr("sierradb._handler_watch._LOST_REPLY_SECONDS", 0.1)
+        monkeypatch.setattr(f"sierradb._projection.watch._{limit}_SECONDS", 0.01)
+    monkeypatch.setattr("sierradb._projection.watch._LOST_REPLY_SECONDS", 0.1)
 
 
 def after_fault(fault):
@@ -84,7 +84,7 @@ def test_malformed_statement_of_a_handler_is_no_lost_connection(catch_up, db):
 
 
 def test_silence_after_a_statement_of_the_client(project, driver, proxy, open_db, monkeypatch):
-    monkeypatch.setattr("sierradb._time_limits._REPLY_SECONDS", 0.2)
+    monkeypatch.setattr("sierradb._projection.sql.time_limits._REPLY_SECONDS", 0.2)
     pending = [proxy.silence]
     project(
         partial(driver.connect, proxy.dsn),
@@ -98,7 +98,7 @@ def test_silence_after_a_statement_of_the_handler(project, driver, proxy, open_d
     def fault(db):
         proxy.silence()
         if backend == "gone":
-            monkeypatch.setattr("sierradb._handler_watch._LOST_REPLY_SECONDS", 600)
+            monkeypatch.setattr("sierradb._projection.watch._LOST_REPLY_SECONDS", 600)
             run_sql(open_db, f"SELECT pg_terminate_backend({db.info.backend_pid})")
 
     project(partial(driver.connect, with_setting(proxy.dsn, f"{IDLE_TIMEOUT}=0")), after_fault(fault))
@@ -112,8 +112,8 @@ def test_silent_host_is_abandoned_during_a_statement_of_the_handler(
         proxy.is_frozen = True
         proxy.silence()
 
-    monkeypatch.setattr("sierradb._handler_watch._PROBE_SECONDS", 0.05)
-    monkeypatch.setattr("sierradb._database._CONNECT_SECONDS", 0.2)
+    monkeypatch.setattr("sierradb._projection.watch._PROBE_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._projection.sql.database._CONNECT_SECONDS", 0.2)
     instance = start(partial(psycopg.connect, proxy.dsn), after_fault(freeze), until_caught_up=True)
     until(lambda: "retrying" in caplog.text)
     proxy.is_frozen = False
@@ -159,7 +159,7 @@ def test_idle_timeout_replaces_only_a_longer_default_of_the_server(
 
 
 def test_frozen_instance_releases_the_checkpoint(start, catch_up, open_db, monkeypatch):
-    monkeypatch.setattr("sierradb._postgres_dialect._IDLE_MILLIS", 200)
+    monkeypatch.setattr("sierradb._projection.sql.postgres_dialect._IDLE_MILLIS", 200)
     is_frozen, thawed = threading.Event(), threading.Event()
     frozen = start(handler=after_fault(lambda db: (is_frozen.set(), thawed.wait(60))), until_caught_up=True)
     assert is_frozen.wait(60)
@@ -173,7 +173,7 @@ def test_frozen_instance_releases_the_checkpoint(start, catch_up, open_db, monke
 def test_waiting_instance_keeps_one_backend_and_handlers_have_no_lock_timeout(
     start, catch_up, book, open_db, db, monkeypatch
 ):
-    monkeypatch.setattr("sierradb._projection.LOCK_WAIT_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._projection.projection.LOCK_WAIT_SECONDS", 0.05)
     catch_up(db, insert)
     book()
     db.execute("SELECT FROM sierradb_read_models FOR UPDATE")
@@ -234,7 +234,7 @@ def test_connection_that_may_have_had_other_hosts_advises_a_pool(catch_up, proxy
         proxy.is_refusing = True
         proxy.disconnect()
 
-    monkeypatch.setattr("sierradb._database._REOPEN_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._projection.sql.database._REOPEN_SECONDS", 0.05)
     resolve = socket.getaddrinfo
     monkeypatch.setattr(
         socket,

@@ -12,7 +12,7 @@ from uuid import uuid4
 import pytest
 from fake_server import SILENCE, Error, row, scan
 from sierradb import AsyncStore, Filter, NewEvent, Snapshots, Store, TrimmedError
-from sierradb._snapshots import SnapshotCache
+from sierradb._streams.snapshots import SnapshotCache
 
 EVENT = NewEvent("Added", 1)
 EVERY_3 = Snapshots(name="log", every=3)
@@ -69,7 +69,7 @@ def stored(command, stream, key):
 
 @pytest.fixture
 def small_pages(monkeypatch):
-    monkeypatch.setattr("sierradb._reads._PAGE_EVENTS", 2)
+    monkeypatch.setattr("sierradb._streams.reads._PAGE_EVENTS", 2)
 
 
 @pytest.fixture
@@ -320,7 +320,7 @@ def test_state_that_does_not_read_back_warns_once(store, stream, stored, caplog)
 
 
 def test_oversized_state_is_not_sent(store, stream, stored, monkeypatch, caplog):
-    monkeypatch.setattr("sierradb._snapshots._MAX_BYTES", 10)
+    monkeypatch.setattr("sierradb._streams.snapshots._MAX_BYTES", 10)
     store.append(stream, *[EVENT] * 3)
     assert (applied(store, stream), stored()) == ([0, 1, 2], [])
     assert "larger than" in caplog.text
@@ -366,7 +366,7 @@ def test_stream_id_without_space_for_the_suffix(store, caplog):
 
 
 def test_worker_skips_the_snapshots_of_all_clients(connect, url, store, stream, key, command, monkeypatch):
-    monkeypatch.setattr("sierradb._member.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._consumers.member.BLOCK_MILLIS", 20)
     store.append(stream, *[EVENT] * 3)
     applied(store, stream)
     command("EAPPEND", stream + "~", "Snapshot", "METADATA", '{"stream_version":2}', "PARTITION_KEY", key)
@@ -415,7 +415,7 @@ def test_failed_snapshot_costs_the_decision_no_time(server, monkeypatch, caplog,
         tx.append("cart", EVENT)
         return tx.fold("cart", 0, lambda total, _: total + 1, snapshots=Snapshots(name="log", every=1))
 
-    monkeypatch.setattr("sierradb._snapshots._REQUEST_SECONDS", 0.6)
+    monkeypatch.setattr("sierradb._streams.snapshots._REQUEST_SECONDS", 0.6)
     whole_stream, server.defaults["ESCAN"] = server.defaults["ESCAN"], reply_to_scan
     server.script("EAPPEND", failure)
     with Store.connect(server.url, timeout=0.5) as store:

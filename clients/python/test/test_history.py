@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 from bookings import BOOKED, booked, bookings, both_databases, clear, insert, only_sqlite, run_sql, stored_token
 from sierradb import ExpiredError, Filter, MissedEventsError, NewEvent, SierraError, SupersededError
-from sierradb._missed_events import MissedEventSearch
+from sierradb._projection.missed_events import MissedEventSearch
 
 CANCELED = NewEvent("Canceled")
 

@@ -6,12 +6,12 @@ from uuid import UUID, uuid5
 import pytest
 import redis
 from fake_cluster import UP_SINCE, node_line, partition_lines, stream_in
-from sierradb._endpoint import Endpoint
-from sierradb._identity import Membership
-from sierradb._partition_key import partition_of
-from sierradb._refresh_schedule import RefreshSchedule
-from sierradb._router import Router
-from sierradb._topology import Topology
+from sierradb._routing.endpoint import Endpoint
+from sierradb._routing.identity import Membership
+from sierradb._routing.partition_key import partition_of
+from sierradb._routing.router import Router
+from sierradb._routing.schedule import RefreshSchedule
+from sierradb._routing.topology import Topology
 
 LEADERS = partition_lines([0, 1, 2])
 

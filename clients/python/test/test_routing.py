@@ -22,8 +22,8 @@ PASSWORD = "s3cret"
 
 @pytest.fixture(autouse=True)
 def frequent_refreshes(monkeypatch):
-    monkeypatch.setattr("sierradb._refresh_schedule._MIN_INTERVAL_SECONDS", 0.01)
-    monkeypatch.setattr("sierradb._refresh_schedule._MAX_INTERVAL_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._routing.schedule._MIN_INTERVAL_SECONDS", 0.01)
+    monkeypatch.setattr("sierradb._routing.schedule._MAX_INTERVAL_SECONDS", 0.05)
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def keep_reading(store, condition):
 
 def stop_refreshes(store, monkeypatch):
     """Keeps the routes as they are, except for what calls learn."""
-    monkeypatch.setattr("sierradb._refresh_schedule.RefreshSchedule.is_due", lambda schedule: False)
+    monkeypatch.setattr("sierradb._routing.schedule.RefreshSchedule.is_due", lambda schedule: False)
     keep_reading(store, lambda: not pool_of(store).discovery._jobs)
 
 
@@ -98,7 +98,7 @@ def test_decisions_are_routed_and_feeds_are_not(nodes):
 
 def test_single_server_gets_no_discovery(connect, server, monkeypatch):
     store = connect(server.url)
-    monkeypatch.delattr("sierradb._discovery.Discovery._start")
+    monkeypatch.delattr("sierradb._routing.discovery.Discovery._start")
     for _ in range(3):
         store.append("cart", EVENT)
     assert (server.received("INFO"), len(server.sessions)) == (["INFO server"], 1)
@@ -129,7 +129,7 @@ STRANGERS = {
 
 @pytest.mark.parametrize("stranger", STRANGERS)
 def test_stranger_at_an_advertised_address_gets_only_the_challenge(connect, nodes, server, stranger, monkeypatch):
-    monkeypatch.setattr("sierradb._discovery._CHECK_SECONDS", 0.3)
+    monkeypatch.setattr("sierradb._routing.discovery._CHECK_SECONDS", 0.3)
     server.defaults["EIDENTIFY"] = STRANGERS[stranger]
     nodes[1].advertised = server.url.removeprefix("redis://")
     store = connect(nodes[0].url, password=PASSWORD)
@@ -149,7 +149,7 @@ def test_stranger_that_takes_over_a_verified_address_gets_only_the_challenge(rou
 
 
 def test_unknown_release_of_redis_py_stays_on_the_listed_addresses(connect, nodes, monkeypatch):
-    monkeypatch.setattr("sierradb._connection._CONNECT_METHOD", "_renamed")
+    monkeypatch.setattr("sierradb._routing.connection._CONNECT_METHOD", "_renamed")
     store = connect(nodes[0].url, password=PASSWORD)
     keep_reading(store, lambda: nodes[0].received("INFO").count("INFO cluster") >= 3)
     assert not nodes[1].sessions
@@ -159,7 +159,7 @@ def test_reconnection_by_redis_py_needs_a_proof(nodes, monkeypatch):
     with Store.connect(nodes[0].url, password=PASSWORD) as store:
         stop_refreshes(await_routes(store, nodes), monkeypatch)
         pool_of(store).router.nodes[1].idle[-1]._redis.disconnect()
-        monkeypatch.setattr("sierradb._pool._TRUSTED_IDLE_SECONDS", 600)
+        monkeypatch.setattr("sierradb._routing.pool._TRUSTED_IDLE_SECONDS", 600)
         nodes[1].defaults["EIDENTIFY"] = "OK"
         nodes[1].commands.clear()
         assert reaches(store, STREAMS[1], nodes[0])
@@ -236,8 +236,8 @@ def test_silent_leader_is_left_once_the_cluster_reports_it_as_down(connect, node
         nodes[1].state = "down"
         return SILENCE
 
-    monkeypatch.setattr("sierradb._deadline._STOP_CHECK_SECONDS", 0.02)
-    monkeypatch.setattr("sierradb._call.SUSPICIOUS_SILENCE_SECONDS", 0.01)
+    monkeypatch.setattr("sierradb._concurrency.deadline._STOP_CHECK_SECONDS", 0.02)
+    monkeypatch.setattr("sierradb._routing.call.SUSPICIOUS_SILENCE_SECONDS", 0.01)
     nodes[1].defaults["EAPPEND"] = freeze
     store = await_routes(connect(nodes[0].url, timeout=120), nodes)
     began_at = time.monotonic()
@@ -309,7 +309,7 @@ def test_single_slot_keeps_the_order_when_leaders_change_or_fail(nodes):
 
 
 def test_close_ends_a_check_that_waits_for_a_silent_address(connect, nodes, monkeypatch):
-    monkeypatch.setattr("sierradb._discovery._STOP_SECONDS", 3)
+    monkeypatch.setattr("sierradb._routing.discovery._STOP_SECONDS", 3)
     nodes[1].defaults["EIDENTIFY"] = SILENCE
     store = await_routes(connect(nodes[0].url), nodes[2:])
     keep_reading(store, lambda: nodes[1].commands)
@@ -322,7 +322,7 @@ def test_call_succeeds_if_no_thread_can_start(nodes, monkeypatch):
     def refuse(*arguments):
         raise RuntimeError("can't create new thread at interpreter shutdown")
 
-    monkeypatch.setattr("sierradb._pool.start_thread", refuse)
+    monkeypatch.setattr("sierradb._routing.pool.start_thread", refuse)
     with Store.connect(nodes[0].url) as store:
         assert store.append(STREAMS[1], EVENT) == 1
 

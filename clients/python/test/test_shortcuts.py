@@ -56,7 +56,7 @@ def test_denied_append_many_is_suspended_for_a_while(store, server, monkeypatch)
     assert store.decide(add) == store.decide(add) == 1
     assert len(server.received("EMAPPEND")) == 1
 
-    monkeypatch.setattr("sierradb._shortcut.monotonic", lambda: math.inf)
+    monkeypatch.setattr("sierradb._routing.shortcut.monotonic", lambda: math.inf)
     store.decide(add)
     assert len(server.received("EMAPPEND")) == 2
 

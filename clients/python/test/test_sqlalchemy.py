@@ -61,7 +61,7 @@ def open_db(backend):
 
 @pytest.fixture
 def app(backend, open_db, url, stream, outcome, monkeypatch):
-    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._consumers.follower.BLOCK_MILLIS", 20)
     with Application(*backend, url, stream) as app:
         yield app
 
@@ -493,7 +493,7 @@ def test_server_of_the_wrong_role_is_retried(app, caplog):
 
 @on_postgres
 def test_silence_after_a_statement_of_the_client(app, proxy, open_db, monkeypatch):
-    monkeypatch.setattr("sierradb._time_limits._REPLY_SECONDS", 0.3)
+    monkeypatch.setattr("sierradb._projection.sql.time_limits._REPLY_SECONDS", 0.3)
     pending = [proxy.silence]
     maker = app.maker(app.engine(proxy.dsn))
     app.catch_up(maker, lambda session, event: pending.pop()() if event.version and pending else add(session, event))
@@ -503,7 +503,7 @@ def test_silence_after_a_statement_of_the_client(app, proxy, open_db, monkeypatc
 @on_postgres
 @pytest.mark.usefixtures("impatient")
 def test_silence_during_a_flush_is_noticed_although_the_pool_is_exhausted(app, proxy, open_db, monkeypatch):
-    monkeypatch.setattr("sierradb._handler_watch._PROBE_SECONDS", 0.4)
+    monkeypatch.setattr("sierradb._projection.watch._PROBE_SECONDS", 0.4)
     address = with_setting(proxy.dsn, "idle_in_transaction_session_timeout=0")
     engine, pending = app.engine(address, pool_size=1, max_overflow=0), [proxy.silence]
 
@@ -583,11 +583,11 @@ def test_frozen_host_is_abandoned_with_all_its_connections(app, proxy, open_db, 
         proxy.is_frozen = True
         proxy.silence()
 
-    monkeypatch.setattr("sierradb._handler_watch._PROBE_SECONDS", 0.05)
+    monkeypatch.setattr("sierradb._projection.watch._PROBE_SECONDS", 0.05)
     engine = app.engine(proxy.dsn)
     for release in [app.hold(engine) for _ in range(5)]:
         release()
-    monkeypatch.setattr("sierradb._reservation._LOST_REQUEST_SECONDS", 0.2)
+    monkeypatch.setattr("sierradb._projection.sql.reservation._LOST_REQUEST_SECONDS", 0.2)
     instance = app.start(app.maker(engine), after_fault(freeze), until_caught_up=True)
     until(lambda: "retrying" in caplog.text)
     proxy.is_frozen = False

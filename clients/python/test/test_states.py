@@ -13,7 +13,7 @@ from uuid import UUID
 
 import pytest
 from pydantic import BaseModel, Field, PrivateAttr, SecretStr
-from sierradb._state_json import StateFormat, UnsupportedState
+from sierradb._streams.state_json import StateFormat, UnsupportedState
 
 NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
 Name = NewType("Name", str)
@@ -187,7 +187,7 @@ def test_private_fields_are_rejected_before_they_hold_a_value(initial, declared)
 
 
 def test_every_process_computes_the_same_initial_state():
-    program = "from sierradb._state_json import to_json; print(to_json({'tags': set('abcd')}))"
+    program = "from sierradb._streams.state_json import to_json; print(to_json({'tags': set('abcd')}))"
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
     command = [sys.executable, "-B", "-c", program]
     forms = {subprocess.check_output(command, env=environment | {"PYTHONHASHSEED": seed}) for seed in "12"}

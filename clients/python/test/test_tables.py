@@ -20,7 +20,7 @@ from bookings import (
     stored_token,
 )
 from sierradb import Filter, ProjectionError, ReadModelTimeoutError, SierraError
-from sierradb._postgres_dialect import PostgresDialect
+from sierradb._projection.sql.postgres_dialect import PostgresDialect
 
 LOSSES = [
     "DROP TABLE sierradb_read_models",

@@ -39,7 +39,7 @@ def tracer(exporter, monkeypatch):
 
 @pytest.fixture(autouse=True)
 def short_polls(monkeypatch):
-    monkeypatch.setattr("sierradb._member.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._consumers.member.BLOCK_MILLIS", 20)
 
 
 def metadata_of(span):

@@ -2,9 +2,9 @@ import asyncio
 from types import SimpleNamespace
 
 import pytest
-from sierradb._deadline import Deadline
-from sierradb._signal import AsyncSignal
-from sierradb._turns import Contender, Turns
+from sierradb._concurrency.deadline import Deadline
+from sierradb._concurrency.signal import AsyncSignal
+from sierradb._concurrency.turns import Contender, Turns
 
 
 @pytest.fixture
@@ -20,7 +20,7 @@ async def enqueue(turns, deadline):
 
 
 def test_hanging_decision_loses_its_turn(turns, monkeypatch):
-    monkeypatch.setattr("sierradb._turns._TURN_SECONDS", 0.01)
+    monkeypatch.setattr("sierradb._concurrency.turns._TURN_SECONDS", 0.01)
 
     async def main():
         deadline = Deadline(30)
@@ -37,8 +37,8 @@ def test_hanging_decision_loses_its_turn(turns, monkeypatch):
 @pytest.mark.parametrize(("has_decided", "seconds_left"), [(True, 30), (False, 10)])
 def test_waiting_is_free_while_decisions_complete(turns, monkeypatch, has_decided, seconds_left):
     clock = SimpleNamespace(now=0)
-    for module in ("_turns", "_deadline"):
-        monkeypatch.setattr(f"sierradb.{module}.monotonic", lambda: clock.now)
+    for module in ("turns", "deadline"):
+        monkeypatch.setattr(f"sierradb._concurrency.{module}.monotonic", lambda: clock.now)
     deadline = Deadline(30)
 
     async def main():

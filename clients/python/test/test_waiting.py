@@ -35,7 +35,7 @@ def test_requests_cannot_starve_the_read_models(store, start, outcome, book, dsn
 @only_postgres
 @pytest.mark.parametrize("size", [1, 3])
 def test_async_requests_share_a_pool(url, stream, outcome, dsn, open_db, size, monkeypatch):
-    monkeypatch.setattr("sierradb._follower.BLOCK_MILLIS", 20)
+    monkeypatch.setattr("sierradb._consumers.follower.BLOCK_MILLIS", 20)
 
     async def book_and_wait(store, db):
         await store.wait_for("bookings", db, await store.execute(lambda tx: tx.append(stream, BOOKED)), timeout=20)

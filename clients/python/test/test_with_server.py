@@ -226,7 +226,7 @@ def test_follow_from_the_latest_event(store, stream):
 
 
 def test_burst_takes_turns(url, stream, monkeypatch):
-    monkeypatch.setattr("sierradb._turns._TURN_SECONDS", 120)
+    monkeypatch.setattr("sierradb._concurrency.turns._TURN_SECONDS", 120)
     runs = []
 
     async def count(tx):
@@ -243,7 +243,7 @@ def test_burst_takes_turns(url, stream, monkeypatch):
 
 
 def test_threads_decide_on_streams_in_any_order(store, stream, monkeypatch):
-    monkeypatch.setattr("sierradb._turns._TURN_SECONDS", 3600)
+    monkeypatch.setattr("sierradb._concurrency.turns._TURN_SECONDS", 3600)
 
     def count(tx, suffixes):
         for suffix in suffixes:

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 from fake_server import SILENCE, Error, group_info, page
 from sierradb import AsyncStore, Delay, Filter, Park, SierraError, Store, time_left
-from sierradb._schedule import Schedule
+from sierradb._consumers.schedule import Schedule
 
 SUPERSEDED = Error("ERR all members must use the same NAMES. To replace the filter, poll with a FILTERVERSION above 1")
 
@@ -89,7 +89,7 @@ def test_options_and_default_names(connect, server):
 
 
 def test_worker_leaves_through_another_node(connect, server, second_server, stop, monkeypatch):
-    monkeypatch.setattr("sierradb._member._REQUEST_SECONDS", 1)
+    monkeypatch.setattr("sierradb._consumers.member._REQUEST_SECONDS", 1)
     server.script("EFEED", page("a", "b"), SILENCE)
     connect(server.url, second_server.url).work("mail", "a", lambda event: stop.set(), stop=stop)
     assert settlement(second_server) == "REJECT 0 1  RELEASE"
@@ -323,8 +323,8 @@ def test_superseded_worker_resumes_without_polling_meanwhile(connect, server, st
     def lookups():
         return server.received("EGROUP").count("EGROUP mail INFO")
 
-    monkeypatch.setattr("sierradb._group._CHECK_INTERVAL_SECONDS", 0)
-    monkeypatch.setattr("sierradb._group.monotonic", lambda: 300 * lookups())
+    monkeypatch.setattr("sierradb._consumers.group._CHECK_INTERVAL_SECONDS", 0)
+    monkeypatch.setattr("sierradb._consumers.group.monotonic", lambda: 300 * lookups())
     server.script("EFEED", SUPERSEDED, page("a"))
     server.script("EGROUP", *replies)
     listed = {"group": "mail", "members": [], "filter": {"version": 0}, "backoff": 1000}

@@ -1,0 +1,1 @@
+"""Time limits and synchronization, for threads and for asyncio."""

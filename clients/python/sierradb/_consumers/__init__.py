@@ -1,0 +1,1 @@
+"""Followers of the feed, and the workers of consumer groups."""

@@ -1,0 +1,1 @@
+"""The in-memory server behind the stores of `sierradb.testing`."""

@@ -1,0 +1,1 @@
+"""SQL read models: their checkpoints, their checks, and the waits for them."""

@@ -1,0 +1,1 @@
+"""Sessions on the application's database, for each driver and SQL dialect."""

@@ -1,0 +1,1 @@
+"""Sends each request to a node: connections, discovery, retries and failover."""

@@ -1,0 +1,1 @@
+"""Reads, writes and folds of streams, and their snapshots."""
