@@ -2,6 +2,7 @@ module example.invalid/owner/sierradb.git/clients/go
 
 go 1.27.0
 
+// The oldest supported release, so that applications need not upgrade. test/run-all also tests the newest.
 require github.com/redis/go-redis/v9 v9.24.0
 
 require (

@@ -2,7 +2,7 @@
 // DATABASE_URL is a postgres:// URL, which needs the package pg, or the path of a SQLite file.
 // The argument `reset` rewinds the read model, which the running instances then rebuild.
 // Needs @opentelemetry/api. With OTEL_EXPORTER_OTLP_ENDPOINT, the service exports its traces, which
-// also needs @opentelemetry/sdk-trace-node and @opentelemetry/exporter-trace-otlp-proto.
+// also needs the packages that `exportTraces` imports.
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
@@ -229,11 +229,15 @@ function inSpan(request: IncomingMessage, respond: () => Promise<Answer>): Promi
 }
 
 async function exportTraces() {
-  const { BatchSpanProcessor, NodeTracerProvider } = await import("@opentelemetry/sdk-trace-node");
+  const { AsyncLocalStorageContextManager } = await import("@opentelemetry/context-async-hooks");
+  const { W3CTraceContextPropagator } = await import("@opentelemetry/core");
   const { OTLPTraceExporter } = await import("@opentelemetry/exporter-trace-otlp-proto");
-  const spanProcessors = [new BatchSpanProcessor(new OTLPTraceExporter())];
-  const provider = new NodeTracerProvider({ spanProcessors });
-  provider.register();
+  const { BatchSpanProcessor, TracerProvider } = await import("@opentelemetry/sdk-trace");
+  const spanProcessors = [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })];
+  const provider = new TracerProvider({ spanProcessors });
+  trace.setGlobalTracerProvider(provider);
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
   return provider;
 }
 

@@ -5,11 +5,12 @@ import { randomUUID } from "node:crypto";
 import { afterEach, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { context, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import {
   InMemorySpanExporter,
-  NodeTracerProvider,
   SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-node";
+  TracerProvider,
+} from "@opentelemetry/sdk-trace";
 import { Delay, MemoryStore, ProjectionError, Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
 import { optionsOf, url } from "./read-model.mjs";
@@ -19,8 +20,9 @@ const ADDED = { name: "Added" };
 /** Registers an SDK, and returns a function that lists the finished spans of handlers. */
 function startSdk() {
   const exporter = new InMemorySpanExporter();
-  const spanProcessors = [new SimpleSpanProcessor(exporter)];
-  new NodeTracerProvider({ spanProcessors }).register({ propagator: null });
+  const spanProcessors = [new SimpleSpanProcessor({ exporter })];
+  trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors }));
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
   return () => exporter.getFinishedSpans().filter((span) => span.kind === SpanKind.CONSUMER);
 }
 

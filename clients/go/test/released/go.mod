@@ -4,14 +4,14 @@ go 1.27.0
 
 require (
 	example.invalid/owner/sierradb.git/clients/go v0.0.0
-	github.com/mattn/go-sqlite3 v1.14.55
-	github.com/redis/go-redis/v9 v9.24.0
+	github.com/mattn/go-sqlite3 v1.14.58
+	github.com/redis/go-redis/v9 v9.24.1
 )
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
-	golang.org/x/sys v0.50.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )
 
 replace example.invalid/owner/sierradb.git/clients/go => ../../
