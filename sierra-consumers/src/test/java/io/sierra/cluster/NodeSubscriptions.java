@@ -2,11 +2,10 @@ package io.sierra.cluster;
 
 import io.sierra.consumers.subscription.SubscriptionManager;
 import java.util.IdentityHashMap;
-import java.util.Map;
 
 /** Gives each node of a test the subscription manager that its server would have. */
 final class NodeSubscriptions implements AutoCloseable {
-    private final Map<Node, SubscriptionManager> managers = new IdentityHashMap<>();
+    private final IdentityHashMap<Node, SubscriptionManager> managers = new IdentityHashMap<>();
 
     SubscriptionManager of(Node node) {
         return managers.computeIfAbsent(

@@ -41,7 +41,7 @@ final class FileChangeWatcher implements AutoCloseable {
                 Path path = ((Path) key.watchable()).resolve(String.valueOf(event.context()));
                 last = event.kind() + " " + key.watchable() + "/" + event.context();
                 seen++;
-                if (event.kind() == ENTRY_CREATE && Files.isDirectory(path)) {
+                if (event.kind().equals(ENTRY_CREATE) && Files.isDirectory(path)) {
                     watch(path);
                 }
             }

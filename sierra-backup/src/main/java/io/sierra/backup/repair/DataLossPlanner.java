@@ -334,7 +334,7 @@ final class DataLossPlanner implements LogWalk.Listener {
                                                 leftBytes(hole) - loss.entries.lengthBytes()
                                                                 >= needed
                                                         && lostVersions.isIn(hole, loss.entries))
-                                        .thenComparing(this::leftBytes))
+                                        .thenComparingLong(this::leftBytes))
                         .orElse(held);
         loss.take(versions, leftBytes(best));
         best.losses.add(loss);

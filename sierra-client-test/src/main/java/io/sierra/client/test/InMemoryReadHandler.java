@@ -281,7 +281,8 @@ final class InMemoryReadHandler {
                 return event.timestampMillis() > 0 || event.version() > 0;
             }
             long position = isTime ? event.timestampMillis() : event.version();
-            int order = Long.compare(position, value) * direction;
+            int order =
+                    direction > 0 ? Long.compare(position, value) : Long.compare(value, position);
             return order > 0 || (order == 0 && !isExclusive);
         }
     }

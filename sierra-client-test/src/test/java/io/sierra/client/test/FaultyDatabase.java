@@ -141,6 +141,7 @@ final class FaultyDatabase {
     }
 
     /** Gives a proxy its own identity: Spring finds transactions by their data sources. */
+    @SuppressWarnings("ReferenceEquality") // implements equals
     private static Object ofObject(Object proxy, Method method, Object[] arguments) {
         return switch (method.getName()) {
             case "equals" -> proxy == arguments[0];

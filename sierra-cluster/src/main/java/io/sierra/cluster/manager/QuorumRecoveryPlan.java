@@ -106,7 +106,7 @@ record QuorumRecoveryPlan(QuorumRecoveryOutcome outcome, @Nullable ForcedVoters 
                 .max(
                         Comparator.comparing(ReplicaLogSummary::end)
                                 .thenComparing(log -> log.voters().contains(log.member()))
-                                .thenComparing(log -> -log.member().node()))
+                                .thenComparingInt(log -> -log.member().node()))
                 .orElseThrow();
     }
 

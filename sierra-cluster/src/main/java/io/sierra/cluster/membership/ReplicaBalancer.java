@@ -98,7 +98,7 @@ final class ReplicaBalancer {
     private boolean canPass(int id, int from, int to) {
         List<Integer> others = new ArrayList<>(holders.get(id));
         return !others.contains(to)
-                && others.remove((Integer) from)
+                && others.remove(/* element */ (Integer) from)
                 && constraint.permits(id, others, to);
     }
 

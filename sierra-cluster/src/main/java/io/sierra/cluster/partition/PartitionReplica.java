@@ -611,7 +611,7 @@ public final class PartitionReplica {
                 candidate.ends.entrySet().stream()
                         .max(
                                 Map.Entry.<Member, TermIndex>comparingByValue()
-                                        .thenComparing(entry -> entry.getKey().node()))
+                                        .thenComparingInt(entry -> entry.getKey().node()))
                         .orElseThrow();
         Member best = mostComplete.getKey();
         if (mostComplete.getValue().index() < state.commitIndex()) {

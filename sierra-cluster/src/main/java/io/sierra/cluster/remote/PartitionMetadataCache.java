@@ -429,7 +429,7 @@ public final class PartitionMetadataCache {
                 holders.add(source); // a corrupt log may have lost its configuration
             }
         }
-        holders.remove((Integer) self.node());
+        holders.remove(/* element */ (Integer) self.node());
         return holders;
     }
 

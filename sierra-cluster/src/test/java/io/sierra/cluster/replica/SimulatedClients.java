@@ -325,6 +325,7 @@ final class SimulatedClients {
     }
 
     /** Sends a read-index request to any node; the result must cover all acknowledged appends. */
+    @SuppressWarnings("ReferenceEquality") // detects that the array was replaced
     private void askForEnd(int partitionId) {
         SimulatedProcess asked = servers.get(world.random().nextInt(servers.size())).process();
         if (asked != null) {

@@ -35,7 +35,7 @@ public final class ConsumerBarrier {
 
     /** Returns false if the local data is trusted, so that the barrier has always passed. */
     boolean isNeeded() {
-        return guard != StalenessGuard.NONE;
+        return !StalenessGuard.NONE.equals(guard);
     }
 
     /** Returns true if the barrier has passed for these partitions. */

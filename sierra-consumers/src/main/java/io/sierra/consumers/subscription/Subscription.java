@@ -529,7 +529,7 @@ public final class Subscription implements SubscriptionController {
         /** Reads the next source; returns false if delivery must wait for an acknowledgement. */
         private boolean readNext() throws IOException {
             // With a filter, read even if the window is closed: skipped events do not consume it.
-            boolean shouldRead = filter != EventFilter.ALL || window.isOpenFor(nextCursor);
+            boolean shouldRead = !EventFilter.ALL.equals(filter) || window.isOpenFor(nextCursor);
             Entry watched = shouldRead ? sources.poll() : null;
             if (watched == null) {
                 return false;

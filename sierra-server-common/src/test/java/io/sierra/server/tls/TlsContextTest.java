@@ -183,7 +183,7 @@ final class TlsContextTest {
             SslContext first = context.current();
 
             copy(other, certificate, key);
-            await(() -> context.current() != first);
+            await(() -> !context.current().equals(first));
             SslContext second = context.current();
 
             Files.writeString(certificate, "x");
@@ -192,7 +192,7 @@ final class TlsContextTest {
             assertThat(context.current()).isSameAs(second);
 
             copy(server, certificate, key);
-            await(() -> context.current() != second);
+            await(() -> !context.current().equals(second));
             assertThat(context.isCurrent()).isTrue();
         }
     }

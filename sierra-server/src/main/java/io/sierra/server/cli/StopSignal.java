@@ -45,6 +45,7 @@ class StopSignal {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
+            @SuppressWarnings("ReferenceEquality") // implements equals
             InvocationHandler onSignal =
                     (proxy, method, arguments) ->
                             switch (method.getName()) {

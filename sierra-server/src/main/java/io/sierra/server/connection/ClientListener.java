@@ -81,7 +81,7 @@ public final class ClientListener implements AutoCloseable {
             tls.context().followFiles();
         }
         access.warnOfOpenDoor(localAddress().getAddress());
-        if (tlsChannel != null && tlsChannel != serverChannel) {
+        if (tlsChannel != null && !tlsChannel.equals(serverChannel)) {
             access.warnOfOpenDoor(((InetSocketAddress) tlsChannel.localAddress()).getAddress());
         }
         secondTimer =

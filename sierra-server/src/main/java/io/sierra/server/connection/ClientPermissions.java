@@ -328,7 +328,7 @@ public final class ClientPermissions {
             return filter;
         }
         EventFilter visible = AuthorizedEventReader.filter(known);
-        return filter == EventFilter.ALL ? visible : filter.and(visible);
+        return EventFilter.ALL.equals(filter) ? visible : filter.and(visible);
     }
 
     /** Returns true if the client may subscribe to all channels or patterns in the request. */

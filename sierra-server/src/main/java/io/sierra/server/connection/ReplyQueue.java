@@ -122,6 +122,7 @@ public final class ReplyQueue {
     }
 
     /** Writes the completed replies at the head of the queue. */
+    @SuppressWarnings("ReferenceEquality") // two replies may have equal bytes
     void release() {
         PendingReply first = waiting.peek();
         while (first != null && first.isDone() && !chunkedWriter.isBusy()) {

@@ -21,6 +21,7 @@ public final class AppendResultDispatcher {
     private @Nullable AppendSink lastSink;
 
     /** Delivers a result. The sink may defer processing it until the next {@link #flush}. */
+    @SuppressWarnings("ReferenceEquality") // checked for every append; equals would be slower
     public void answer(AppendRequest request, AppendResult result) {
         AppendSink sink = request.sink();
         sink.completed(request, result);

@@ -190,7 +190,7 @@ final class AppendStager {
         int length = (int) transaction.frameLengthBytes();
         try {
             Failure noSpace =
-                    quorum == CommitRule.ALONE
+                    CommitRule.ALONE.equals(quorum)
                             ? writer.ensureSpace(length)
                             : writer.ensureSpaceForAppend(log, length);
             if (noSpace instanceof Failure.DiskFull

@@ -39,7 +39,7 @@ public final class BucketRecovery {
         this.context = context;
         this.bucketId = context.bucketId();
         this.files = context.files();
-        boolean isReplica = context.quorum() != CommitRule.ALONE;
+        boolean isReplica = !CommitRule.ALONE.equals(context.quorum());
         for (int id : context.partitioning().partitionsOf(bucketId)) {
             logs.put(
                     id,

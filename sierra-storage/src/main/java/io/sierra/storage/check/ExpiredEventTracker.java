@@ -3,7 +3,6 @@ package io.sierra.storage.check;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.log.UncommittedEntry;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -42,17 +41,22 @@ final class ExpiredEventTracker {
     void onFrame(FrameReader frame) {
         int segment = frame.segment().segmentNumber();
         long events = 0;
-        if (frame.kind() == FrameKind.CHECKPOINT) {
-            uncommitted.clear();
-            rewriteNanos.put(segment, frame.erasedNanos());
-        } else if (frame.kind() == FrameKind.GONE) {
-            withSurplusEntries.set(segment);
-            events = frame.endSequence() - frame.firstSequence();
-        } else if (frame.kind() == FrameKind.ERASED) {
-            for (frame.rewindEvents(); frame.nextEvent(); ) {
-                events += frame.isExpired() ? 1 : 0;
+        switch (frame.kind()) {
+            case CHECKPOINT -> {
+                uncommitted.clear();
+                rewriteNanos.put(segment, frame.erasedNanos());
             }
-            frame.rewindEvents();
+            case GONE -> {
+                withSurplusEntries.set(segment);
+                events = frame.endSequence() - frame.firstSequence();
+            }
+            case ERASED -> {
+                for (frame.rewindEvents(); frame.nextEvent(); ) {
+                    events += frame.isExpired() ? 1 : 0;
+                }
+                frame.rewindEvents();
+            }
+            default -> {}
         }
         if (events > 0) {
             withDeadKeys.set(segment);

@@ -137,7 +137,7 @@ public final class StoreEngine implements AutoCloseable {
             closeQuietly(e);
             throw e;
         }
-        this.reader = newReader(quorum != CommitRule.ALONE);
+        this.reader = newReader(!CommitRule.ALONE.equals(quorum));
         if (isCompressed) {
             compression.start();
         }

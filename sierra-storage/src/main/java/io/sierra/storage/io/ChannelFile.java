@@ -95,7 +95,7 @@ final class ChannelFile implements DeviceFile {
     /** Reopens a closed channel, unless the file was closed on purpose or has been replaced. */
     private synchronized void reopen(FileChannel old, ClosedChannelException cause)
             throws IOException {
-        if (channel != old) {
+        if (!channel.equals(old)) {
             return;
         }
         if (closed || !isInPlace()) {

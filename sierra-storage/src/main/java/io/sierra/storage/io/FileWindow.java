@@ -151,6 +151,7 @@ public final class FileWindow implements AutoCloseable {
     }
 
     /** Grows the buffer geometrically up to the chunk size, because the file may be growing. */
+    @SuppressWarnings("MustBeClosedChecker") // free closes the arena
     private void grow(int length) {
         if (memory.byteSize() < length) {
             long lengthBytes = Math.max(length, Math.min(chunkBytes, 2 * memory.byteSize()));

@@ -282,6 +282,7 @@ public final class PartitionLogTracker<E extends PartitionLogTracker.Entry> {
     }
 
     /** Replaces the data that is kept for an uncommitted entry. */
+    @SuppressWarnings("ReferenceEquality") // another entry may have equal data
     public void replace(E entry, E by) {
         int size = unconfirmed.size();
         for (int i = 0; i < size; i++) { // rotates the deque once

@@ -188,7 +188,7 @@ public final class BucketWriter implements AutoCloseable {
 
     /** Returns the size limit for the frame of a new transaction. */
     public long maxTransactionBytes(CommitRule quorum) {
-        return quorum == CommitRule.ALONE ? maxFrameBytes : maxFrameBytes / REPLICATED_DIVISOR;
+        return CommitRule.ALONE.equals(quorum) ? maxFrameBytes : maxFrameBytes / REPLICATED_DIVISOR;
     }
 
     /** Sets the callback that commits entries after the sync that precedes a segment roll. */

@@ -184,6 +184,7 @@ public final class SegmentWriter implements AutoCloseable {
      * Allocates an oversized frame's buffer, bypassing the JVM's direct buffer limit, which
      * connections may have exhausted.
      */
+    @SuppressWarnings("MustBeClosedChecker") // endLongFrame closes the arena
     private void beginLongFrame(int lengthBytes) {
         Arena arena = Arena.ofShared();
         longFrame = arena;

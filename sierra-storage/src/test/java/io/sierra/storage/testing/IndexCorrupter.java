@@ -41,17 +41,17 @@ public final class IndexCorrupter {
     }
 
     private String damage(MemoryDevice disk, String file, String other) throws IOException {
-        switch (random.nextInt(5)) {
+        return switch (random.nextInt(5)) {
             case 0 -> {
                 disk.delete(file);
-                return "deleted " + file;
+                yield "deleted " + file;
             }
             case 1 -> {
                 if (!disk.exists(other)) {
-                    return "left " + file;
+                    yield "left " + file;
                 }
                 swap(disk, file, other);
-                return "swapped " + file + " with " + other;
+                yield "swapped " + file + " with " + other;
             }
             case 2 -> {
                 int bytes = random.nextInt((int) sizeOf(disk, file) + 1);
@@ -59,7 +59,7 @@ public final class IndexCorrupter {
                     open.setSize(bytes);
                     open.sync();
                 }
-                return "cut " + file + " to " + bytes;
+                yield "cut " + file + " to " + bytes;
             }
             case 3 -> {
                 long size = sizeOf(disk, file);
@@ -68,16 +68,16 @@ public final class IndexCorrupter {
                     open.setSize(size); // works on a full disk too
                     open.sync();
                 }
-                return "zeroed " + file;
+                yield "zeroed " + file;
             }
             default -> {
                 long size = sizeOf(disk, file);
                 if (size > 0) {
                     disk.flipBits(file, random.nextLong(size), 1 << random.nextInt(8));
                 }
-                return "flipped a bit of " + file;
+                yield "flipped a bit of " + file;
             }
-        }
+        };
     }
 
     private static void swap(MemoryDevice disk, String file, String other) throws IOException {

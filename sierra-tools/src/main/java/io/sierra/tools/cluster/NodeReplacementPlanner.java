@@ -258,7 +258,7 @@ final class NodeReplacementPlanner {
         }
         return blocking.stream()
                 .map(node -> replace(Set.of(node)))
-                .min(Comparator.comparing(it -> it.exports.size()))
+                .min(Comparator.comparingInt(it -> it.exports.size()))
                 .orElseThrow();
     }
 

@@ -54,6 +54,7 @@ final class EventArrayMapView extends AbstractMap<String, RespValue> {
     }
 
     /** Callers pass constants, which a comparison of references finds faster than a hash table. */
+    @SuppressWarnings("ReferenceEquality") // the keys are interned
     private static int indexOf(Object key) {
         for (int i = 0; i < INTERNED_KEYS.length; i++) {
             if (INTERNED_KEYS[i] == key) {

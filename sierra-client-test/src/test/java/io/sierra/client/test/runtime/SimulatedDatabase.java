@@ -49,6 +49,7 @@ public final class SimulatedDatabase {
     }
 
     /** Returns a new data source for this database. */
+    @SuppressWarnings("ReferenceEquality") // implements equals
     public DataSource source() {
         return proxy(
                 DataSource.class,

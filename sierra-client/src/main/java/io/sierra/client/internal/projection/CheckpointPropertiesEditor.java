@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 record CheckpointPropertiesEditor(Properties properties) implements CheckpointStore.Operations {
     private static final Comparator<ParkedEvents.Entry> ORDER =
-            Comparator.comparing(ParkedEvents.Entry::partition)
-                    .thenComparing(ParkedEvents.Entry::sequence);
+            Comparator.comparingInt(ParkedEvents.Entry::partition)
+                    .thenComparingLong(ParkedEvents.Entry::sequence);
 
     @Override
     public Map<Integer, Long> positions() {

@@ -135,7 +135,7 @@ public final class ClientPoll implements ClientCommandState {
             poll = skipper.skipKnown(partitions, client.node().partitioning());
             wanted = skipper.hideFrom(wanted);
         }
-        boolean includesNext = filter != EventFilter.ALL || !text.isEmpty();
+        boolean includesNext = !EventFilter.ALL.equals(filter) || !text.isEmpty();
         boolean mayReadHiddenStreams =
                 client.access().limits() != null && command instanceof ReadPartitions;
         LongPollTextFilter search =
