@@ -682,9 +682,7 @@ final class ClusterReader implements EventReader {
         try (ReadResponse.Found answer =
                 others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), wait)) {
             EventPage page = new EventPage(answer.events(), answer.reservation());
-            // A node of protocol 13 also searches the other partitions, in which it may lag.
-            if (!page.next()
-                    || parts.stream().noneMatch(part -> part.partitionId() == page.partitionId())) {
+            if (!page.next()) {
                 return false;
             }
             // A client that has seen an event must also see it when scanning the partition.

@@ -561,7 +561,7 @@ final class RemoteReadManagerTest {
     }
 
     @Test
-    void findLoss_omitsTheLastVersions_unlessTheNodeIsOlder() throws IOException {
+    void findLoss_omitsTheLastVersions() throws IOException {
         long end = appendExpiredEvents(1_000);
 
         assertThat(reader().findLoss(partitionId, 0, end))
