@@ -12,6 +12,7 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.PrefetchedLookup;
@@ -22,6 +23,7 @@ import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.WouldBlockException;
+import io.sierra.storage.segment.LostEventRange;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -81,6 +83,28 @@ public final class AuthorizedEventReader implements EventReader {
     @Override
     public @Nullable SequenceJumps cachedJumps(int partitionId) {
         return reader.cachedJumps(partitionId);
+    }
+
+    @Override
+    public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        throw lossesAreHidden();
+    }
+
+    @Override
+    public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        throw lossesAreHidden();
+    }
+
+    @Override
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
+        throw lossesAreHidden();
+    }
+
+    /** Expired and lost ranges describe all streams of a partition, including hidden ones. */
+    private static IOException lossesAreHidden() {
+        return new IOException("only the reader of a store or node can report expired events");
     }
 
     @Override

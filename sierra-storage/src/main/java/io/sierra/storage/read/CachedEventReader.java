@@ -4,13 +4,15 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.segment.LostEventRange;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An {@link EventReader} that answers from the cached events of one stream, without touching a
  * file. Throws {@link WouldBlockException} for any read that these events do not cover.
  *
- * @param store provides only the watermarks, which are in memory
+ * @param store provides only what it has in memory: the watermarks and the cached jumps
  */
 record CachedEventReader(CachedEvents events, EventReader store) implements EventReader {
     @Override
@@ -100,6 +102,34 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
             StreamId streamId, PartitionKey partitionKey, long watermark)
             throws WouldBlockException {
         throw new WouldBlockException();
+    }
+
+    @Override
+    public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws WouldBlockException {
+        throw new WouldBlockException();
+    }
+
+    @Override
+    public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws WouldBlockException {
+        throw new WouldBlockException();
+    }
+
+    @Override
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence)
+            throws WouldBlockException {
+        throw new WouldBlockException();
+    }
+
+    @Override
+    public SequenceJumps jumps(int partitionId) throws WouldBlockException {
+        throw new WouldBlockException();
+    }
+
+    @Override
+    public @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return store.cachedJumps(partitionId);
     }
 
     private boolean isCopyOf(StreamId streamId, PartitionKey partitionKey, long watermark) {

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Events at or above it stay invisible, so a read never sees an append that was pipelined after it.
  * Trims at or above the watermark are ignored too, unless compaction has already applied them, so a
  * read sees one position of the log.
+ *
+ * <p>A default method is correct for every reader, though perhaps slow. A method that a wrapper has
+ * to forward in order to be correct is abstract.
  */
 public interface EventReader {
 
@@ -195,37 +198,26 @@ public interface EventReader {
      *
      * @param endSequence exclusive; must not exceed the watermark
      */
-    default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
-            throws IOException {
-        throw new IOException("only the reader of a store or node can report expired events");
-    }
+    ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException;
 
     /**
      * Like {@link #expiredRange}, for a caller that needs no last versions. The search can
      * therefore skip compacted events. A jump is no loss here.
      */
-    default ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
-            throws IOException {
-        return expiredRange(partitionId, firstSequence, endSequence);
-    }
+    ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence) throws IOException;
 
     /** Returns the accepted loss or the jump that includes a committed sequence, or null. */
-    default @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
-        return null;
-    }
+    @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException;
 
     /** Returns the jumps that restores have left in a partition, up to its current watermark. */
-    default SequenceJumps jumps(int partitionId) throws IOException {
-        return SequenceJumps.NONE;
-    }
+    SequenceJumps jumps(int partitionId) throws IOException;
 
     /**
      * Like {@link #jumps}, but never blocks. Returns null while the jumps are being loaded, which
      * happens only in a restored store.
      */
-    default @Nullable SequenceJumps cachedJumps(int partitionId) {
-        return SequenceJumps.NONE;
-    }
+    @Nullable SequenceJumps cachedJumps(int partitionId);
 
     /**
      * Returns a page of streams, sorted by the bytes of their names.

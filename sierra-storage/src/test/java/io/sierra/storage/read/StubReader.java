@@ -3,8 +3,10 @@ package io.sierra.storage.read;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.segment.LostEventRange;
 import java.io.IOException;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** A base for fake readers, with the methods that most of them do not need. */
 public interface StubReader extends EventReader {
@@ -39,5 +41,32 @@ public interface StubReader extends EventReader {
     default StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
             throws IOException {
         throw new IOException("this fake cannot list streams");
+    }
+
+    @Override
+    default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        throw new IOException("this fake cannot report expired events");
+    }
+
+    @Override
+    default ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return expiredRange(partitionId, firstSequence, endSequence);
+    }
+
+    @Override
+    default @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
+        return null;
+    }
+
+    @Override
+    default SequenceJumps jumps(int partitionId) throws IOException {
+        return SequenceJumps.NONE;
+    }
+
+    @Override
+    default @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return SequenceJumps.NONE;
     }
 }
