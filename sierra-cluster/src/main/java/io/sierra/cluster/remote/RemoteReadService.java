@@ -6,6 +6,7 @@ import io.sierra.cluster.routing.PeerMessageSender;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.read.ColdReadPool;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionFailedException;
@@ -16,7 +17,6 @@ import io.sierra.storage.read.StreamListNotReadyException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -53,8 +53,8 @@ final class RemoteReadService implements AutoCloseable {
     /** Large responses are built one at a time; the transport bounds those that await sending. */
     private final Semaphore largeResponses = new Semaphore(1);
 
-    private final ExecutorService archiveThreads =
-            ReaderPoolGuard.newArchiveThreads(
+    private final ColdReadPool archiveThreads =
+            new ColdReadPool(
                     Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
                     MAX_WAITING);
 
@@ -84,7 +84,7 @@ final class RemoteReadService implements AutoCloseable {
         try {
             threads.execute(() -> answer(node, number, in));
         } catch (RejectedExecutionException _) {
-            send(node, ReadResponse.unavailable(number, "the node has too many pending reads"));
+            reject(node, number, "the node has too many pending reads");
         }
     }
 
@@ -97,7 +97,7 @@ final class RemoteReadService implements AutoCloseable {
             request = head.readQuery(in);
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
-            send(node, ReadResponse.unavailable(number, e.toString()));
+            reject(node, number, e.toString());
             return;
         }
         ReaderPoolGuard.run(() -> answer(node, number, request, allowedBytes));
@@ -109,25 +109,24 @@ final class RemoteReadService implements AutoCloseable {
                 new EventPageWriter(found, allowedBytes, request.query(), largeResponses)) {
             send(node, buildResponse(request, number, found, page));
         } catch (ReaderPoolGuard.InArchiveException _) {
-            answerFromArchive(node, number, request, allowedBytes);
+            archiveThreads.handOver(
+                    () -> answer(node, number, request, allowedBytes),
+                    () ->
+                            reject(
+                                    node,
+                                    number,
+                                    "the node has too many pending reads from cold storage"));
         } catch (IOException e) {
             LOG.warn("a read request from node {} failed: {}", node, e.toString());
-            send(node, ReadResponse.unavailable(number, String.valueOf(e.getMessage())));
+            reject(node, number, String.valueOf(e.getMessage()));
         } catch (RuntimeException | Error e) {
             LOG.warn("a read request from node {} failed", node, e);
-            send(node, ReadResponse.unavailable(number, e.toString()));
+            reject(node, number, e.toString());
         }
     }
 
-    private void answerFromArchive(int node, long number, ReadRequest request, long allowedBytes) {
-        try {
-            archiveThreads.execute(() -> answer(node, number, request, allowedBytes));
-        } catch (RejectedExecutionException _) {
-            send(
-                    node,
-                    ReadResponse.unavailable(
-                            number, "the node has too many pending reads from cold storage"));
-        }
+    private void reject(int node, long number, String reason) {
+        send(node, ReadResponse.unavailable(number, reason));
     }
 
     /** Sends a response; if the response is lost, the requesting node retries. */
@@ -317,7 +316,7 @@ final class RemoteReadService implements AutoCloseable {
         archiveThreads.shutdown();
         try {
             var _ = threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-            var _ = archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            archiveThreads.awaitTermination();
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

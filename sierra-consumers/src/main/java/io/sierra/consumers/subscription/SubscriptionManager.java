@@ -17,8 +17,8 @@ import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.ColdReadPool;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ReaderPoolGuard;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +67,8 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
                     Thread.ofVirtual().name("sierra-distant-subscription").factory());
 
     /** Threads for cold storage reads. Each subscription or poll is queued at most once. */
-    private final ExecutorService archiveThreads =
-            ReaderPoolGuard.newArchiveThreads(
-                    daemons("sierra-archive-subscription-"), Integer.MAX_VALUE);
+    private final ColdReadPool archiveThreads =
+            new ColdReadPool(daemons("sierra-archive-subscription-"), Integer.MAX_VALUE);
 
     private final ScheduledThreadPoolExecutor timer;
     private final WatcherRegistry tails;
@@ -421,7 +420,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
         try {
             // The files are closed next, so no read may still be in flight.
             threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-            archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            archiveThreads.awaitTermination();
             remoteReadThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

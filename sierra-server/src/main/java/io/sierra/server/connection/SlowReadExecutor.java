@@ -1,10 +1,9 @@
 package io.sierra.server.connection;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.sierra.storage.read.ColdReadPool;
 import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ReaderPoolGuard;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +18,7 @@ final class SlowReadExecutor {
     private final ReadRequestExecutor executor;
     private final MemoryBudget memory;
     private final Semaphore permits;
-    private final ExecutorService archiveThreads;
+    private final ColdReadPool archiveThreads;
 
     /** Creates an executor that rejects reads beyond {@code max} concurrent reads. */
     SlowReadExecutor(int max, ReadRequestExecutor executor, MemoryBudget memory) {
@@ -27,8 +26,7 @@ final class SlowReadExecutor {
         this.memory = memory;
         this.permits = new Semaphore(max);
         this.archiveThreads =
-                ReaderPoolGuard.newArchiveThreads(
-                        new DefaultThreadFactory("sierra-archive-reader", true), max);
+                new ColdReadPool(new DefaultThreadFactory("sierra-archive-reader", true), max);
     }
 
     /** Executes or rejects a read, and notifies its connection in either case. */
@@ -49,11 +47,7 @@ final class SlowReadExecutor {
     }
 
     void submitToArchive(PendingRead read) {
-        try {
-            archiveThreads.execute(() -> executeAsLongRead(read));
-        } catch (RejectedExecutionException _) {
-            ReaderPool.reject(read);
-        }
+        archiveThreads.handOver(() -> executeAsLongRead(read), () -> ReaderPool.reject(read));
     }
 
     private void executeAsLongRead(PendingRead read) {
