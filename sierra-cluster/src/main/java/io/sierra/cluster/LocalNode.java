@@ -1,83 +1,46 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.clone.CloneService;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
-import io.sierra.cluster.consistency.ReadBarriers;
-import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.manager.NodeRuntime;
 import io.sierra.cluster.membership.Handshake;
-import io.sierra.cluster.membership.NodeIdentity;
-import io.sierra.cluster.membership.Topology;
-import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.ClusterNode;
+import io.sierra.cluster.node.SharedComponents;
+import io.sierra.cluster.node.StandaloneWritePath;
 import io.sierra.cluster.node.StoreSeal;
 import io.sierra.cluster.node.WritePath;
-import io.sierra.cluster.node.WritePath.SharedComponents;
-import io.sierra.cluster.partition.FencingReason;
-import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.remote.ControlService;
-import io.sierra.cluster.remote.OfflineReplicaReadRoutes.Route;
 import io.sierra.cluster.remote.PartitionMetadataCache;
-import io.sierra.cluster.remote.RemoteReadManager;
-import io.sierra.cluster.replica.ReplicaStateTable;
 import io.sierra.cluster.routing.ReadIndexCallback;
-import io.sierra.cluster.scrub.ScrubStatus;
-import io.sierra.cluster.status.CloneProgress;
-import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
-import io.sierra.cluster.status.NodeErasureStatus;
-import io.sierra.cluster.status.NodeStatus;
-import io.sierra.cluster.status.QuorumRecoveryOutcome;
-import io.sierra.cluster.status.QuorumRecoveryRequest;
-import io.sierra.cluster.transport.JGroupsTransport;
-import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.status.StoreStatus;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
-import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.bucket.BucketStatus;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.CorruptionListener;
-import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.clone.CloneInstaller;
-import io.sierra.storage.compaction.CompressionStatus;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.DeadlineOptions;
-import io.sierra.storage.deadline.DeadlineService;
 import io.sierra.storage.engine.StoreEngine;
-import io.sierra.storage.healing.HealingStatus;
-import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.meta.BackupRequestFiles;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.DirectoryRole;
-import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.RestoreState;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.resources.ReplicaCopyProgress;
-import io.sierra.storage.write.BackPressureCounts;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntConsumer;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -93,29 +56,19 @@ import org.slf4j.LoggerFactory;
 public final class LocalNode implements Node {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
 
-    private final NodeOptions options;
     private final StoreEngine store;
     private final Device device;
-    private final List<Bucket> buckets;
-    private final long recoveryMillis;
     private final EventReader reader;
-
-    /** Cluster-wide partition state; null on a standalone node. */
-    private final @Nullable PartitionMetadataCache known;
-
-    /** Runs {@link #endReplicaWait} at most once, and is awaited before the store closes. */
-    private final AtomicReference<@Nullable Thread> replicaWaitEnder = new AtomicReference<>();
-
-    private final SegmentAges ages;
-    private final NodeMaintenance maintenance;
     private final CommitPublisher commits;
+    private final NodeMaintenance maintenance;
     private final WritePath writePath;
+    private final StoreStatus storeStatus;
 
     /** Shared by all reads that wait for every partition. */
     private final int[] partitionIds;
 
     /** Null on a standalone node. */
-    private final @Nullable CloneService cloning;
+    private final @Nullable ClusterNode cluster;
 
     /** Null on a standalone node. */
     private final @Nullable BackupRequestResponder backupRequests;
@@ -133,86 +86,71 @@ public final class LocalNode implements Node {
             CloneOptions clone,
             long recoveryMillis)
             throws IOException {
-        this.options = options;
         this.store = store;
-        this.partitionIds = IntStream.range(0, store.partitioning().partitionCount()).toArray();
         this.device = device;
-        this.buckets = store.buckets();
-        this.recoveryMillis = recoveryMillis;
-        this.ages = new SegmentAges(store, device, clock);
-        SharedComponents shared = sharedComponents();
-        this.reader = shared == null ? store.reader() : shared.remote().reader();
-        this.known = shared == null ? null : shared.remote().known();
-        this.commits =
-                new CommitPublisher(
-                        this::offlineReason,
-                        this::availabilityVersion,
-                        this::connectivity,
-                        shared == null ? WatchListener.NONE : shared.remote().watched());
-        this.maintenance = new NodeMaintenance(options, store, device, this::writePath);
-        store.onDamage(new CorruptionHandler());
-        this.writePath =
-                WritePath.start(
-                        options,
-                        store,
-                        device,
-                        shared,
-                        commits::publishBatch,
-                        deadlines,
-                        zone,
-                        clone);
-        this.cloning = writePath.cloning();
-        if (cloning != null) {
-            cloning.start();
+        this.partitionIds = IntStream.range(0, store.partitioning().partitionCount()).toArray();
+        this.maintenance = new NodeMaintenance(options, store, device, this::cluster);
+        SegmentAges ages = new SegmentAges(store, device, clock);
+        ClusterOptions clusterOptions = options.cluster();
+        if (clusterOptions == null) {
+            this.reader = store.reader();
+            this.commits = newCommitPublisher(WatchListener.NONE);
+            store.onDamage(new CorruptionHandler(/* known= */ null));
+            this.cluster = null;
+            this.writePath =
+                    new StandaloneWritePath(
+                            options, store, device, commits::publishBatch, deadlines);
+        } else {
+            SharedComponents shared = SharedComponents.create(clusterOptions, store, device, ages);
+            this.reader = shared.remote().reader();
+            this.commits = newCommitPublisher(shared.remote().watched());
+            store.onDamage(new CorruptionHandler(shared.remote().known()));
+            this.cluster =
+                    new ClusterNode(
+                            options,
+                            store,
+                            device,
+                            shared,
+                            commits::publishBatch,
+                            deadlines,
+                            zone,
+                            clone,
+                            NodeRuntime.ofSystem());
+            this.writePath = cluster.writePath();
+            cluster.cloneService().start();
         }
-        for (Bucket bucket : buckets) {
+        for (Bucket bucket : store.buckets()) {
             bucket.onChange(() -> commits.publishLoaded(bucket.bucketId()));
         }
-        this.backupRequests = shared == null ? null : startBackupResponder(shared);
+        this.storeStatus =
+                new LocalStoreStatus(
+                        this,
+                        options,
+                        store,
+                        writePath,
+                        cluster,
+                        maintenance,
+                        ages,
+                        recoveryMillis);
+        this.backupRequests = cluster == null ? null : startBackupResponder(cluster, options);
     }
 
-    private BackupRequestResponder startBackupResponder(SharedComponents shared) {
-        PartitionMetadataCache replicas = shared.remote().known();
+    private CommitPublisher newCommitPublisher(WatchListener watchListener) {
+        return new CommitPublisher(
+                this::offlineReason, this::availabilityVersion, this::connectivity, watchListener);
+    }
+
+    private BackupRequestResponder startBackupResponder(ClusterNode member, NodeOptions options) {
         BackupRequestResponder responder =
                 new BackupRequestResponder(
                         this,
                         id ->
-                                replicas.isHere(id) && localFailureOf(id) == null
+                                member.hasLocalReplica(id) && storeStatus.localFailureOf(id) == null
                                         ? store.reader().watermark(id)
                                         : -1,
                         new BackupRequestFiles(options.directory()));
         responder.start();
         return responder;
-    }
-
-    private @Nullable SharedComponents sharedComponents() throws IOException {
-        ClusterOptions cluster = options.cluster();
-        if (cluster == null) {
-            return null;
-        }
-        NodeIdentity identity = becomeClusterNode(cluster);
-        PeerTransport transport = JGroupsTransport.of(cluster);
-        ReplicaStateTable table = new ReplicaStateTable(partitioning().partitionCount());
-        RemoteReadManager partitions =
-                new RemoteReadManager(
-                        new Member(identity.nodeIndex(), identity.incarnation()),
-                        partitioning(),
-                        table,
-                        store.reader(),
-                        store::failureOf,
-                        transport::send,
-                        cluster.patience());
-        return new SharedComponents(cluster, identity, transport, table, partitions, ages);
-    }
-
-    /** Stores the identity first, because a replica without one does not start (rule F1). */
-    private NodeIdentity becomeClusterNode(ClusterOptions cluster) throws IOException {
-        NodeIdentity identity =
-                NodeIdentity.readOrCreate(
-                        device, cluster.nodeIndex(), ThreadLocalRandom.current().nextLong());
-        DirectoryRole.forgetRecovery(device);
-        store.addFeature(FormatFeatures.REPLICAS);
-        return identity;
     }
 
     /** Opens the store and starts its writers; throws if the store cannot be opened. */
@@ -269,33 +207,6 @@ public final class LocalNode implements Node {
                 : StoreEngine.openReplica(device, options.store(), clock);
     }
 
-    /**
-     * Lets an empty node adopt the partition count and segment size of the cluster that it joins.
-     *
-     * @param mayAdopt decides whether a layout is acceptable
-     * @param restart called when the node must be closed and reopened to apply the layout
-     */
-    public void onOtherLayout(Predicate<Handshake.Layout> mayAdopt, Runnable restart) {
-        writePath.onOtherLayout(layout -> {
-            if (nextLayout == null && mayAdopt.test(layout)) {
-                nextLayout = layout;
-                restart.run();
-            }
-        });
-    }
-
-    /** Sets the callback that runs when the node must be closed and reopened to install a clone. */
-    public void onCloneComplete(Runnable restart) {
-        if (cloning != null) {
-            var _ = cloning.completion().thenRun(restart);
-        }
-    }
-
-    @Override
-    public @Nullable CloneProgress cloneProgress() {
-        return cloning == null ? null : cloning.progress();
-    }
-
     /** Sets the size of the cache of recently read streams. Call before the first read. */
     public void setReadCacheBytes(long bytes) {
         store.setReadCacheBytes(bytes);
@@ -306,19 +217,28 @@ public final class LocalNode implements Node {
         return maintenance;
     }
 
-    @Override
-    public CompressionStatus compressionStatus() {
-        return store.compressionStatus();
+    public StoreEngine store() {
+        return store;
     }
 
     @Override
-    public ReplicaCopyProgress.Reading copyReading() {
-        return store.bulkWrites().copies().read();
+    public StoreStatus storeStatus() {
+        return storeStatus;
     }
 
     @Override
-    public ArchiveStatus archiveStatus() {
-        return maintenance.archiveStatus();
+    public @Nullable ClusterNode cluster() {
+        return cluster;
+    }
+
+    @Override
+    public Device directory() {
+        return device;
+    }
+
+    @Override
+    public Partitioning partitioning() {
+        return store.partitioning();
     }
 
     @Override
@@ -327,132 +247,10 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public boolean seesLatest() {
-        return options.cluster() == null;
-    }
-
-    @Override
-    public void readIndex(int partitionId, ReadIndexCallback receiver) {
-        writePath.readIndex(partitionId, receiver);
-    }
-
-    @Override
-    public @Nullable ReadBarriers readBarriers() {
-        return writePath.readBarriers();
-    }
-
-    @Override
-    public void awaitVisibleOnAllNodes(int partitionId, long end) {
-        writePath.awaitVisibleOnAllNodes(partitionId, end);
-    }
-
-    @Override
-    public @Nullable UserListTracker userList() {
-        return writePath.userList();
-    }
-
-    @Override
-    public void onShow(IntConsumer listener) {
-        writePath.onShow(listener);
-    }
-
-    @Override
-    public ConsistentSnapshot consistentSnapshot() throws IOException {
-        return writePath.consistentSnapshot();
-    }
-
-    @Override
-    public ConsistentSnapshot snapshotOfAvailable() throws IOException {
-        ConsistentSnapshot snapshot = writePath.snapshotOfAvailable();
-        List<Long> ends = new ArrayList<>(snapshot.ends());
-        for (int id = 0; id < ends.size(); id++) {
-            Failure failure = failureOf(id);
-            if (failure != null) {
-                ends.set(id, failure instanceof Failure.PartitionFailed ? -2L : -1L);
-            }
-        }
-        if (ends.stream().allMatch(end -> end < 0)) {
-            throw new IOException("no partition is available: check the server's log");
-        }
-        return new ConsistentSnapshot(
-                snapshot.storeId(),
-                snapshot.segmentSizeBytes(),
-                snapshot.features(),
-                ends,
-                snapshot.isOfOneInstant());
-    }
-
-    @Override
-    public boolean hasAllPartitions() {
-        return known == null || known.areAllHere();
-    }
-
-    @Override
-    public @Nullable TopologyAdmin topology() {
-        return writePath.topology();
-    }
-
-    @Override
-    public void resize(int nodeCount) throws IOException {
-        Topology.checkNodeCount(nodeCount);
-        writePath.resize(nodeCount);
-    }
-
-    @Override
-    public int index() {
-        ClusterOptions cluster = options.cluster();
-        return cluster == null ? -1 : cluster.nodeIndex();
-    }
-
-    @Override
-    public int leaderElsewhere(int partitionId) {
-        return writePath.leaderElsewhere(partitionId);
-    }
-
-    @Override
-    public int guaranteedReplicas() {
-        return writePath.guaranteedReplicas();
-    }
-
-    @Override
-    public List<QuorumRecoveryOutcome> recoverPartitions(QuorumRecoveryRequest request)
-            throws IOException {
-        return writePath.recoverPartitions(request);
-    }
-
-    @Override
-    public void onRewind(QuorumRecoveryRequest.RewindReceiver receiver) {
-        writePath.onRewind(receiver);
-    }
-
-    @Override
-    public @Nullable FencingReason fence() {
-        return writePath.fence();
-    }
-
-    @Override
-    public String stall() {
-        return writePath.stall();
-    }
-
-    @Override
-    public NodeAvailability availability() {
-        return writePath.availability();
-    }
-
-    @Override
-    public List<NodeErasureStatus> erasures(@Nullable StreamId streamId) {
-        return writePath.erasures(streamId);
-    }
-
-    @Override
-    public @Nullable ClusterStatus clusterStatus() {
-        return writePath.clusterStatus();
-    }
-
-    @Override
-    public EraseStatus eraseStatus() {
-        return store.eraseStatus(/* streamId= */ null);
+    public PartitionKeyRule keyRule() {
+        return cluster != null && cluster.isAwaitingFirstJoin()
+                ? PartitionKeyRule.UNKNOWN
+                : store.keyRule();
     }
 
     @Override
@@ -461,28 +259,9 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public long eraseDelayMillis() {
-        return options.store().eraseDelayMillis();
-    }
-
-    @Override
-    public boolean hasTooManyTombstones(int partitionId) {
-        return buckets.get(partitioning().bucketOf(partitionId)).state()
-                        instanceof Bucket.Open(BucketStore open)
-                && open.hasTooManyOrders();
-    }
-
-    @Override
-    public @Nullable DeadlineService deadlines() {
-        return writePath.deadlines();
-    }
-
-    @Override
     public RestoreState restoreState() {
         RestoreState state = store.restoreState().state();
-        return options.cluster() == null && state.awaitsReplicas()
-                ? state.endingReplicaWait()
-                : state;
+        return cluster == null && state.awaitsReplicas() ? state.endingReplicaWait() : state;
     }
 
     @Override
@@ -490,61 +269,119 @@ public final class LocalNode implements Node {
         return store.restoreState().update(change);
     }
 
+    // ---- Appends and reads
+
     @Override
-    public SegmentAges ages() {
-        return ages;
+    public @Nullable Failure offer(AppendRequest request) {
+        return StoreSeal.rejects(store, request) ? new Failure.Sealed() : writePath.offer(request);
     }
 
     @Override
-    public long agedEnd(int partitionId, Duration age) throws IOException {
-        ControlService control = writePath.control();
-        long end =
-                control == null
-                        ? ages.agedEnd(partitionId, age)
-                        : control.agedEnd(partitionId, age);
-        return Math.min(end, reader.watermark(partitionId));
+    public EventReader reader() {
+        return reader;
     }
 
     @Override
-    public Map<Integer, Long> clockJumps() {
-        Map<Integer, Long> jumps = new TreeMap<>();
-        jumps.put(index(), ages.watch().jumpMillis());
-        ClusterStatus status = clusterStatus();
-        ControlService control = writePath.control();
-        if (control != null && status != null) {
-            for (ClusterStatus.Member member : status.nodes()) {
-                if (member.isUp() && member.index() != index()) {
-                    jumps.put(member.index(), control.clockJumpOn(member.index()));
-                }
+    public CommitPublisher commits() {
+        return commits;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Failure> readBarrier(int[] ids) {
+        CompletableFuture<@Nullable Failure> barrier = new CompletableFuture<>();
+        if (cluster == null) {
+            barrier.complete(null);
+        } else {
+            cluster.readBarriers().start(ids, barrier::complete);
+        }
+        return barrier;
+    }
+
+    @Override
+    public void readIndex(int partitionId, ReadIndexCallback receiver) {
+        if (cluster == null) {
+            receiver.found(reader.watermark(partitionId), null);
+        } else {
+            cluster.readIndex(partitionId, receiver);
+        }
+    }
+
+    @Override
+    public @Nullable Failure awaitLatestEnd(int partitionId) {
+        CompletableFuture<@Nullable Failure> found = new CompletableFuture<>();
+        readIndex(partitionId, (_, failure) -> found.complete(failure));
+        return found.join();
+    }
+
+    @Override
+    public ConsistentSnapshot takeCut(boolean skipsUnavailable) throws IOException {
+        ConsistentSnapshot cut =
+                cluster == null
+                        ? ConsistentSnapshot.ofSingleServer(
+                                store.meta(), this::watermarks, store::features)
+                        : cluster.takeCut(skipsUnavailable);
+        return skipsUnavailable ? cut.withoutUnavailablePartitions(this::failureOf) : cut;
+    }
+
+    private List<Long> watermarks() {
+        return IntStream.of(partitionIds).mapToObj(reader::watermark).toList();
+    }
+
+    // ---- Availability of the partitions
+
+    @Override
+    public @Nullable Failure failureOf(int partitionId) {
+        if (!partitioning().hasPartition(partitionId)) {
+            return new Failure.NoSuchPartition(partitionId, partitioning().partitionCount());
+        }
+        return cluster == null ? store.failureOf(partitionId) : cluster.failureOf(partitionId);
+    }
+
+    @Override
+    public boolean isLeader(int partitionId) {
+        return cluster == null || cluster.leaderOf(partitionId) == cluster.nodeIndex();
+    }
+
+    @Override
+    public NodeAvailability availability() {
+        return cluster == null ? NodeAvailability.STANDALONE : cluster.availability();
+    }
+
+    private LeaderConnectivity connectivity() {
+        return cluster == null ? LeaderConnectivity.ALONE : cluster.leaderConnectivity();
+    }
+
+    /**
+     * Returns why a partition cannot currently receive events, or null if it can. A bucket that has
+     * stopped writing remains readable, but subscribers have nothing to wait for.
+     */
+    private @Nullable Failure offlineReason(int partitionId) {
+        Failure failure = failureOf(partitionId);
+        if (failure != null || (cluster != null && cluster.isServedRemotely(partitionId))) {
+            return failure;
+        }
+        String reason = store.bucket(partitioning().bucketOf(partitionId)).failure();
+        return reason == null ? null : new Failure.PartitionFailed(partitionId, reason);
+    }
+
+    /** Covers all that {@link #offlineReason} reads. */
+    private long availabilityVersion() {
+        for (Bucket bucket : store.buckets()) {
+            if (!(bucket.state() instanceof Bucket.Open(BucketStore open) && open.isIntact())) {
+                return CommitPublisher.NO_VERSION;
             }
         }
-        jumps.values().removeIf(millis -> millis == 0);
-        return jumps;
+        return cluster == null ? 0 : cluster.availabilityVersion();
     }
 
-    @Override
-    public boolean leads(int partitionId) {
-        return known == null || known.leaderOf(partitionId) == index();
-    }
-
-    @Override
-    public void onSync(LongConsumer listener) {
-        buckets.forEach(bucket -> bucket.onSync(listener));
-    }
-
-    @Override
-    public BackPressureCounts backPressure() {
-        BackPressureCounts total = new BackPressureCounts();
-        buckets.forEach(bucket -> total.add(bucket.backPressure()));
-        return total;
-    }
-
-    @Override
-    public ScrubStatus scrubStatus() {
-        return maintenance.scrubStatus();
-    }
-
+    /** The store can report corruption before the node has joined its cluster. */
     private final class CorruptionHandler implements CorruptionListener {
+        private final @Nullable PartitionMetadataCache known;
+
+        CorruptionHandler(@Nullable PartitionMetadataCache known) {
+            this.known = known;
+        }
+
         @Override
         public void onPartitionFailed(int partitionId) {
             if (known != null) {
@@ -559,289 +396,29 @@ public final class LocalNode implements Node {
         }
     }
 
-    @Override
-    public Partitioning partitioning() {
-        return store.partitioning();
-    }
-
-    @Override
-    public PartitionKeyRule keyRule() {
-        return writePath.keyRule();
-    }
-
-    @Override
-    public @Nullable Failure offer(AppendRequest request) {
-        if (StoreSeal.rejects(store, request)) {
-            return new Failure.Sealed();
-        }
-        if (options.cluster() != null) {
-            return writePath.offer(request); // another node may accept the append
-        }
-        if (store.restoreState().state().awaitsReplicas() && replicaWaitEnder.get() == null) {
-            Thread ender = Thread.ofVirtual().unstarted(this::endReplicaWait);
-            if (replicaWaitEnder.compareAndSet(null, ender)) {
-                ender.start();
-            }
-        }
-        int partitionId = partitioning().partitionOf(request.partitionKey());
-        int bucketId = partitioning().bucketOf(partitionId);
-        return switch (buckets.get(bucketId).state()) {
-            case Bucket.Open _ -> writePath.offer(request);
-            case Bucket.Loading loading -> loading.failureOf(partitionId);
-            case Bucket.Failed failed -> failed.failureOf(partitionId);
-        };
-    }
+    // ---- Restart and shutdown
 
     /**
-     * A restored store that has served appends as a single server grows into a cluster like any
-     * other store. A start that only inspects the store keeps the wait for replicas.
+     * Lets an empty node adopt the partition count and segment size of the cluster that it joins.
+     *
+     * @param mayAdopt decides whether a layout is acceptable
+     * @param restart called when the node must be closed and reopened to apply the layout
      */
-    private void endReplicaWait() {
-        try {
-            store.restoreState().update(RestoreState::endingReplicaWait);
-        } catch (IOException e) {
-            LOG.debug("cannot save the state of the restore", e); // the next start tries again
-        }
-    }
-
-    @Override
-    public @Nullable Failure failureOf(int partitionId) {
-        if (!partitioning().hasPartition(partitionId)) {
-            return new Failure.NoSuchPartition(partitionId, partitioning().partitionCount());
-        }
-        PartitionMetadataCache knownState = known;
-        if (knownState != null && fence() != null) {
-            return new Failure.PartitionUnreachable(partitionId);
-        }
-        Failure failure =
-                store.failureOf(partitionId); // first: the replica may go offline meanwhile
-        if (knownState == null) {
-            return failure;
-        }
-        return switch (knownState.routeOf(partitionId)) {
-            case FORWARDED -> null;
-            case PENDING -> new Failure.PartitionUnreachable(partitionId);
-            case FAILED -> failure;
-            case ONLINE -> failureOfOnline(knownState, partitionId, failure);
-        };
-    }
-
-    private static @Nullable Failure failureOfOnline(
-            PartitionMetadataCache knownState, int partitionId, @Nullable Failure failure) {
-        if (knownState.isHere(partitionId)) {
-            return failure;
-        }
-        if (knownState.isKnown(partitionId)) {
-            return null; // served by its replicas on other nodes
-        }
-        return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
-    }
-
-    @Override
-    public @Nullable Failure localFailureOf(int partitionId) {
-        return store.failureOf(partitionId) instanceof Failure.PartitionFailed failed
-                ? failed
-                : failureOf(partitionId);
-    }
-
-    @Override
-    public HealingStatus healingStatus() {
-        return store.healingStatus();
-    }
-
-    @Override
-    public Device directory() {
-        return device;
-    }
-
-    @Override
-    public EventReader reader() {
-        return reader;
-    }
-
-    @Override
-    public CommitPublisher commits() {
-        return commits;
-    }
-
-    /**
-     * Returns why a partition cannot currently receive events, or null if it can. A bucket that has
-     * stopped writing remains readable, but subscribers have nothing to wait for.
-     */
-    private @Nullable Failure offlineReason(int partitionId) {
-        Failure failure = failureOf(partitionId);
-        if (failure != null || isServedRemotely(partitionId)) {
-            return failure;
-        }
-        String reason = store.bucket(partitioning().bucketOf(partitionId)).failure();
-        return reason == null ? null : new Failure.PartitionFailed(partitionId, reason);
-    }
-
-    /** Covers all that {@link #offlineReason} reads. */
-    private long availabilityVersion() {
-        for (Bucket bucket : buckets) {
-            if (!(bucket.state() instanceof Bucket.Open(BucketStore open) && open.isIntact())) {
-                return CommitPublisher.NO_VERSION;
-            }
-        }
-        if (known == null) {
-            return 0;
-        }
-        return fence() == null && known.offline().isIdle()
-                ? known.version()
-                : CommitPublisher.NO_VERSION;
-    }
-
-    private boolean isServedRemotely(int partitionId) {
-        return known != null
-                && (!known.isHere(partitionId) || known.routeOf(partitionId) == Route.FORWARDED);
-    }
-
-    public StoreEngine store() {
-        return store;
-    }
-
-    /**
-     * Makes a cluster node look for due deadlines, compactions and segment rolls now instead of
-     * within a second, as after a step of its clock. Does not wait for that work.
-     */
-    public void runDueWork() {
-        writePath.runDueWork();
-    }
-
-    private WritePath writePath() {
-        return writePath;
-    }
-
-    private LeaderConnectivity connectivity() {
-        return writePath.connectivity();
-    }
-
-    @Override
-    public NodeStatus status() {
-        List<NodeStatus.BucketStatus> statuses = new ArrayList<>();
-        for (int id = 0; id < partitioning().bucketCount(); id++) {
-            statuses.add(statusOf(id));
-        }
-        List<Long> watermarks = new ArrayList<>();
-        for (int id = 0; id < partitioning().partitionCount(); id++) {
-            watermarks.add(reader().watermark(id));
-        }
-        return new NodeStatus(
-                store.directory(),
-                options.syncPolicy().name().toLowerCase(Locale.ROOT),
-                recoveryMillis,
-                statuses,
-                watermarks,
-                mappings(),
-                rebuild(),
-                indexes());
-    }
-
-    private NodeStatus.Indexes indexes() {
-        int pendingSeals = 0;
-        int files = 0;
-        long rebuilds = 0;
-        boolean areMergesLate = false;
-        String lastError = "";
-        for (Bucket bucket : buckets) {
-            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
-                IndexStatus index = open.status().index();
-                pendingSeals += index.pendingSeals();
-                files += index.parts() + index.segmentTables() + index.runs();
-                areMergesLate |= index.areMergesLate();
-                rebuilds += index.rebuilds();
-                if (lastError.isEmpty() && index.lastError() != null) {
-                    lastError = "bucket " + bucket.bucketId() + ": " + index.lastError();
+    public void onLayoutMismatch(Predicate<Handshake.Layout> mayAdopt, Runnable restart) {
+        if (cluster != null) {
+            cluster.onLayoutMismatch(layout -> {
+                if (nextLayout == null && mayAdopt.test(layout)) {
+                    nextLayout = layout;
+                    restart.run();
                 }
-            }
+            });
         }
-        return new NodeStatus.Indexes(pendingSeals, files, rebuilds, lastError, areMergesLate);
     }
 
-    /** Returns the index rebuild progress of the buckets that were loading at startup. */
-    private NodeStatus.IndexRebuild rebuild() {
-        int loading = 0;
-        int failed = 0;
-        long readBytes = 0;
-        long plannedBytes = 0;
-        for (Bucket bucket : buckets) {
-            switch (bucket.state()) {
-                case Bucket.Loading _ -> loading++;
-                case Bucket.Failed _ -> failed++;
-                case Bucket.Open _ -> {}
-            }
-            readBytes += bucket.progress().readBytes();
-            plannedBytes += bucket.progress().plannedBytes();
-        }
-        String state = failed > 0 ? "failed" : loading > 0 ? "running" : "off";
-        return new NodeStatus.IndexRebuild(state, loading + failed, readBytes, plannedBytes);
-    }
-
-    private NodeStatus.Mappings mappings() {
-        MappingCache.Counters counters = store.mappings();
-        return new NodeStatus.Mappings(
-                counters.mappings(),
-                options.store().maxMappings(),
-                counters.mappedBytes(),
-                counters.evictions());
-    }
-
-    private NodeStatus.BucketStatus statusOf(int bucketId) {
-        return switch (buckets.get(bucketId).state()) {
-            case Bucket.Open(BucketStore bucket) -> statusOf(bucket.status());
-            case Bucket.Loading loading ->
-                    notOpen(
-                            bucketId,
-                            "loading",
-                            "missing indexes are being rebuilt, " + loading.percent() + " % done");
-            case Bucket.Failed(String reason) -> notOpen(bucketId, "failed", reason);
-        };
-    }
-
-    private NodeStatus.BucketStatus notOpen(int bucketId, String state, String reason) {
-        int segments = buckets.get(bucketId).recoveredSegments();
-        return new NodeStatus.BucketStatus(
-                bucketId, state, reason, recoveryOf(bucketId), segments, 0, 0, 0, 0);
-    }
-
-    private String recoveryOf(int bucketId) {
-        List<String> findings = store.recoveryFindings(bucketId);
-        return findings.isEmpty() ? "clean" : String.join("; ", findings);
-    }
-
-    private NodeStatus.BucketStatus statusOf(BucketStatus status) {
-        String failure = status.failure();
-        String readOnly = status.readOnly();
-        String state = failure != null ? "failed" : readOnly != null ? "read-only" : "writable";
-        return new NodeStatus.BucketStatus(
-                status.bucketId(),
-                state,
-                failure != null ? failure : readOnly != null ? readOnly : "",
-                recoveryOf(status.bucketId()),
-                status.segments(),
-                status.openSegmentBytes(),
-                status.syncs(),
-                status.writtenBytes(),
-                writePath.queued(status.bucketId()));
-    }
-
-    /**
-     * Transfers this node's leaderships to other nodes where possible. The node keeps serving, and
-     * clients that are disconnected afterwards find a leader immediately.
-     */
-    public void transferLeadership() {
-        writePath.transferLeadership();
-    }
-
-    private void install(CloneInstaller installer) {
-        try {
-            installer.closeAndInstall(store, device);
-        } catch (IOException e) {
-            LOG.error(
-                    "failed to install the clone; the node copies any missing logs from the"
-                            + " leaders",
-                    e);
+    /** Sets the callback that runs when the node must be closed and reopened to install a clone. */
+    public void onCloneComplete(Runnable restart) {
+        if (cluster != null) {
+            var _ = cluster.cloneService().completion().thenRun(restart);
         }
     }
 
@@ -852,14 +429,10 @@ public final class LocalNode implements Node {
         }
         writePath.close();
         try {
-            Thread ender = replicaWaitEnder.get();
-            if (ender != null) {
-                ender.join();
-            }
             maintenance.stop();
             Handshake.Layout layout = nextLayout;
-            if (cloning != null && cloning.completion().isDone()) {
-                install(cloning.completion().resultNow());
+            if (cluster != null && cluster.cloneService().completion().isDone()) {
+                install(cluster.cloneService().completion().resultNow());
             } else if (layout == null) {
                 store.close();
             } else {
@@ -869,6 +442,17 @@ public final class LocalNode implements Node {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
             LOG.error("failed to close the store; it will be recovered at the next startup", e);
+        }
+    }
+
+    private void install(CloneInstaller installer) {
+        try {
+            installer.closeAndInstall(store, device);
+        } catch (IOException e) {
+            LOG.error(
+                    "failed to install the clone; the node copies any missing logs from the"
+                            + " leaders",
+                    e);
         }
     }
 }

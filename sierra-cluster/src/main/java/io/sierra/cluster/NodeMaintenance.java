@@ -1,6 +1,6 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.node.WritePath;
+import io.sierra.cluster.node.ClusterNode;
 import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.cluster.scrub.ScrubStatus;
 import io.sierra.cluster.scrub.SegmentScrubber;
@@ -28,18 +28,21 @@ public final class NodeMaintenance {
     private final StoreEngine store;
     private final Device device;
 
-    /** A supplier, because the store can report corruption while the write path is starting. */
-    private final Supplier<WritePath> writePath;
+    /** A supplier, because the store can report corruption while the node joins its cluster. */
+    private final Supplier<@Nullable ClusterNode> cluster;
 
     @Published private volatile @Nullable SegmentScrubber scrubber;
     @Published private volatile @Nullable Archiver archiver;
 
     NodeMaintenance(
-            NodeOptions options, StoreEngine store, Device device, Supplier<WritePath> writePath) {
+            NodeOptions options,
+            StoreEngine store,
+            Device device,
+            Supplier<@Nullable ClusterNode> cluster) {
         this.options = options;
         this.store = store;
         this.device = device;
-        this.writePath = writePath;
+        this.cluster = cluster;
     }
 
     /** Starts compressing sealed segments. Call before {@link #startArchive}. */
@@ -56,7 +59,10 @@ public final class NodeMaintenance {
                         scrub,
                         /* isReplica= */ options.cluster() != null);
         scrubber = started;
-        writePath.get().startHealing(scrub.doubt(), started::onConfirmed);
+        ClusterNode member = cluster.get();
+        if (member != null) {
+            member.startHealing(scrub.doubt(), started::onConfirmed);
+        }
     }
 
     /** Passes corruption that a read has found to the scrub. */

@@ -152,7 +152,7 @@ final class ClusterErasureTest {
 
     /** Returns the number of pending tombstones on each node; -1 where unknown. */
     private static List<Integer> waiting(LocalNode asked) {
-        return asked.erasures(CUSTOMER).stream()
+        return asked.storeStatus().eraseStatusByNode(CUSTOMER).stream()
                 .map(NodeErasureStatus::status)
                 .map(status -> status == null ? -1 : status.waiting())
                 .toList();
@@ -171,7 +171,7 @@ final class ClusterErasureTest {
             TestCluster.await(
                     "node " + i + " knows all voters",
                     () ->
-                            Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+                            Objects.requireNonNull(node.cluster()).status().partitions().stream()
                                     .allMatch(partition -> partition.voters().size() == NODES));
         }
         disk.setUsableBytes(0);
@@ -188,7 +188,7 @@ final class ClusterErasureTest {
         // Append once more after the stall, so that the full node certainly lacks an event.
         boolean wasStalled;
         do {
-            wasStalled = !full.stall().isEmpty();
+            wasStalled = !full.availability().stallReason().isEmpty();
             assertThat(TestCluster.append(cluster.node(0), CUSTOMER.defaultPartitionKey(), filler))
                     .isInstanceOf(AppendResult.Appended.class);
         } while (!wasStalled);
@@ -204,9 +204,15 @@ final class ClusterErasureTest {
             eraseAll(cluster.node(0));
 
             for (int i = 0; i < NODES; i++) {
-                assertThat(cluster.node(i).erasures(CUSTOMER).getLast().status()).isNull();
+                assertThat(
+                                cluster.node(i)
+                                        .storeStatus()
+                                        .eraseStatusByNode(CUSTOMER)
+                                        .getLast()
+                                        .status())
+                        .isNull();
             }
-            assertThat(cluster.node(2).erasures(null).getLast().problem())
+            assertThat(cluster.node(2).storeStatus().eraseStatusByNode(null).getLast().problem())
                     .contains("has not caught up on that node");
             disk.setUsableBytes(Long.MAX_VALUE);
             TestCluster.await("all are done", () -> countDone(cluster.node(2)) == NODES);
@@ -222,7 +228,8 @@ final class ClusterErasureTest {
             int partitionId = eraser.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
 
             eraseAll(eraser);
-            eraser.awaitVisibleOnAllNodes(partitionId, eraser.reader().watermark(partitionId));
+            eraser.cluster()
+                    .awaitVisibleOnAllNodes(partitionId, eraser.reader().watermark(partitionId));
 
             EventReader reader = cluster.node(2).reader();
             TestCluster.await( // not immediate if the barrier timed out under load
@@ -265,11 +272,14 @@ final class ClusterErasureTest {
 
         try (LocalNode node = LocalNode.open(options)) {
             for (NodeErasureStatus told :
-                    List.of(node.erasures(CUSTOMER).getFirst(), node.erasures(null).getFirst())) {
+                    List.of(
+                            node.storeStatus().eraseStatusByNode(CUSTOMER).getFirst(),
+                            node.storeStatus().eraseStatusByNode(null).getFirst())) {
                 assertThat(told.status()).isNull();
                 assertThat(told.problem()).contains("data.evts at offset ", "sierradb verify");
             }
-            assertThat(node.erasures(other).getFirst().status()).isEqualTo(EraseStatus.NOTHING);
+            assertThat(node.storeStatus().eraseStatusByNode(other).getFirst().status())
+                    .isEqualTo(EraseStatus.NOTHING);
         }
     }
 
@@ -313,7 +323,7 @@ final class ClusterErasureTest {
 
     /** Returns the number of nodes that report no pending erasures. */
     private static long countDone(LocalNode node) {
-        return node.erasures(CUSTOMER).stream()
+        return node.storeStatus().eraseStatusByNode(CUSTOMER).stream()
                 .map(NodeErasureStatus::status)
                 .filter(status -> status != null && status.waiting() == 0)
                 .count();
@@ -322,7 +332,7 @@ final class ClusterErasureTest {
     private static boolean hasLeft(TestCluster cluster) {
         LocalNode node = cluster.node(0);
         int partitionId = node.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
-        return Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+        return Objects.requireNonNull(node.cluster()).status().partitions().stream()
                 .anyMatch(partition ->
                         partition.id() == partitionId && partition.voters().size() == NODES - 1);
     }

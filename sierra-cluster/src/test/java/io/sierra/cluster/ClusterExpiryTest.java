@@ -98,7 +98,7 @@ final class ClusterExpiryTest {
         TestCluster.await(
                 "the files are written again",
                 () ->
-                        asked.erasures(null).stream()
+                        asked.storeStatus().eraseStatusByNode(null).stream()
                                         .map(NodeErasureStatus::status)
                                         .filter(status -> status != null && status.waiting() == 0)
                                         .count()
@@ -110,7 +110,7 @@ final class ClusterExpiryTest {
         TestCluster.await(
                 "it votes",
                 () ->
-                        Objects.requireNonNull(asked.clusterStatus()).partitions().stream()
+                        Objects.requireNonNull(asked.cluster()).status().partitions().stream()
                                 .allMatch(partition -> partition.voters().size() == NODES));
         awaitDone(asked, NODES);
     }

@@ -170,6 +170,6 @@ final class ClusterTest {
     }
 
     private static long eventsOf(LocalNode node) {
-        return node.status().events();
+        return node.storeStatus().summary().events();
     }
 }

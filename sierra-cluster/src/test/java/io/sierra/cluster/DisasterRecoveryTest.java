@@ -55,6 +55,7 @@ final class DisasterRecoveryTest {
 
             List<QuorumRecoveryOutcome> plan =
                     cluster.node(1)
+                            .cluster()
                             .recoverPartitions(
                                     new QuorumRecoveryRequest(
                                             Set.of(3, 4), /* isDryRun= */ true, _ -> null));
@@ -65,13 +66,13 @@ final class DisasterRecoveryTest {
                     .isNotEmpty()
                     .isEqualTo(stalled);
             List<PendingRewind> received = new CopyOnWriteArrayList<>();
-            List.of(0, 1, 2).forEach(node -> cluster.node(node).onRewind(received::add));
+            List.of(0, 1, 2).forEach(node -> cluster.node(node).cluster().onRewind(received::add));
             QuorumRecoveryRequest request =
                     new QuorumRecoveryRequest(
                             Set.of(3, 4),
                             /* isDryRun= */ false,
                             ends -> new PendingRewind(1, ends, Set.of()));
-            assertThat(cluster.node(0).recoverPartitions(request)).isEqualTo(plan);
+            assertThat(cluster.node(0).cluster().recoverPartitions(request)).isEqualTo(plan);
             assertThat(received)
                     .as("the cuts at the other survivors")
                     .hasSize(2)
@@ -83,7 +84,7 @@ final class DisasterRecoveryTest {
             cluster.start(4);
             awaitFenced(cluster, "declared the disk of this node lost", 3, 4);
             cluster.stop(3);
-            assertThat(cluster.start(3).fence()).isNotNull();
+            assertThat(cluster.start(3).availability().fencingReason()).isNotNull();
             replace(cluster, 3, 4);
             awaitSettled(cluster, 0, 1, 2, 3, 4);
             append(cluster.node(4));
@@ -101,7 +102,7 @@ final class DisasterRecoveryTest {
             cluster.stop(1);
             cluster.stop(2);
             awaitMembers(cluster, 0, 3, 4);
-            TopologyAdmin admin = Objects.requireNonNull(cluster.node(4).topology());
+            TopologyAdmin admin = Objects.requireNonNull(cluster.node(4).cluster().topology());
             assertThatThrownBy(() -> admin.remove(1)).hasMessageContaining("recover-partitions");
 
             assertThat(recover(cluster, 1, 2)).noneMatch(it -> it.action() == Action.BLOCKED);
@@ -129,7 +130,7 @@ final class DisasterRecoveryTest {
     void twoDisksOfACellLost_areRecoveredFromTheThird_andReplaced() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 6, 3)) {
             growFrom(3, 6, cluster);
-            assertThat(Objects.requireNonNull(cluster.node(0).topology()).cells().cells())
+            assertThat(Objects.requireNonNull(cluster.node(0).cluster().topology()).cells().cells())
                     .containsExactly(List.of(0, 1, 2), List.of(3, 4, 5));
             append(cluster.node(0));
             awaitEvents(cluster, 2 * STREAMS, 0, 3);
@@ -285,7 +286,7 @@ final class DisasterRecoveryTest {
                                             .filter(ClusterStatus.Member::isUp)
                                             .count()
                                     == 1);
-            assertThat(cluster.node(0).fence()).isNotNull();
+            assertThat(cluster.node(0).availability().fencingReason()).isNotNull();
 
             cluster.wipe(1);
             cluster.start(1);
@@ -315,7 +316,7 @@ final class DisasterRecoveryTest {
         for (int node = first; node < count; node++) {
             cluster.start(node);
         }
-        cluster.node(0).resize(count);
+        cluster.node(0).cluster().resize(count);
         awaitSettled(cluster, IntStream.range(0, count).toArray());
     }
 
@@ -330,6 +331,7 @@ final class DisasterRecoveryTest {
     private static List<QuorumRecoveryOutcome> recover(TestCluster cluster, Integer... lost)
             throws IOException {
         return cluster.node(0)
+                .cluster()
                 .recoverPartitions(
                         new QuorumRecoveryRequest(Set.of(lost), /* isDryRun= */ false, _ -> null));
     }
@@ -342,7 +344,7 @@ final class DisasterRecoveryTest {
     }
 
     private static ClusterStatus status(LocalNode node) {
-        return Objects.requireNonNull(node.clusterStatus());
+        return Objects.requireNonNull(node.cluster()).status();
     }
 
     private static long eventsOn(LocalNode node) {
@@ -386,7 +388,9 @@ final class DisasterRecoveryTest {
         for (int node : nodes) {
             TestCluster.await(
                     "node %d is fenced".formatted(node),
-                    () -> String.valueOf(cluster.node(node).fence()).contains(reason));
+                    () ->
+                            String.valueOf(cluster.node(node).availability().fencingReason())
+                                    .contains(reason));
             await(cluster, p -> p.leader() != node, node);
             assertThat(cluster.node(node).failureOf(0)).isNotNull();
         }

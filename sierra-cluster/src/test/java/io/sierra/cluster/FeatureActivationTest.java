@@ -36,7 +36,8 @@ final class FeatureActivationTest {
         TestCluster.await(
                 "node 0 knows whether node 2 is up",
                 () -> {
-                    ClusterStatus status = Objects.requireNonNull(cluster.node(0).clusterStatus());
+                    ClusterStatus status =
+                            Objects.requireNonNull(cluster.node(0).cluster()).status();
                     return status.nodes().getLast().isUp() == isUp
                             && status.partitions().stream()
                                     .allMatch(p -> p.voters().size() == NODES);
@@ -76,7 +77,8 @@ final class FeatureActivationTest {
                 TestCluster.await(
                         "the node has the features", () -> node.features().containsAll(used));
             }
-            assertThat(cluster.node(1).compressionStatus().compressedSegments()).isZero();
+            assertThat(cluster.node(1).storeStatus().compressionStatus().compressedSegments())
+                    .isZero();
         }
     }
 
@@ -96,6 +98,7 @@ final class FeatureActivationTest {
             stored += TestCluster.append(node, key, event) instanceof AppendResult.Appended ? 1 : 0;
         }
         TestCluster.await(
-                "compression starts", () -> node.compressionStatus().compressedSegments() > 0);
+                "compression starts",
+                () -> node.storeStatus().compressionStatus().compressedSegments() > 0);
     }
 }

@@ -120,7 +120,7 @@ final class FullDiskClusterTest {
                 "every node has caught up and compacted",
                 () -> {
                     skippedMillis.addAndGet(StoreOptions.DEFAULT_ERASE_DELAY_MILLIS);
-                    return node.erasures(null).stream()
+                    return node.storeStatus().eraseStatusByNode(null).stream()
                             .allMatch(one -> EraseStatus.NOTHING.equals(one.status()));
                 });
     }
@@ -144,7 +144,7 @@ final class FullDiskClusterTest {
         TestCluster.await(
                 "all nodes vote",
                 () ->
-                        Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+                        Objects.requireNonNull(node.cluster()).status().partitions().stream()
                                 .allMatch(partition -> partition.voters().size() == NODES));
         return disks;
     }

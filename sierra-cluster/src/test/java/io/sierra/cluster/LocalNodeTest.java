@@ -77,7 +77,7 @@ final class LocalNodeTest {
             AppendResult.Appended appended = (AppendResult.Appended) sink.next();
             assertThat(appended.partitionId()).isEqualTo(21);
             assertThat(node.reader().watermark(21)).isEqualTo(1);
-            assertThat(node.status().watermarks().get(21)).isEqualTo(1);
+            assertThat(node.storeStatus().summary().watermarks().get(21)).isEqualTo(1);
         }
     }
 
@@ -94,7 +94,7 @@ final class LocalNodeTest {
                 AppendResult.Appended appended = (AppendResult.Appended) sink.next();
                 assertThat(appended.events().getFirst().streamVersion()).isEqualTo(i);
             }
-            assertThat(node.status().buckets().get(1).syncs()).isLessThan(count);
+            assertThat(node.storeStatus().summary().buckets().get(1).syncs()).isLessThan(count);
         }
     }
 

@@ -54,13 +54,14 @@ final class OpenSegmentScrubTest {
         try (LocalNode node = LocalNode.open(options)) {
             node.maintenance().startScrub(CONTINUOUS);
             for (int i = 0;
-                    node.store().bucket(0).segments() < 6 || node.scrubStatus().passes() < 5;
+                    node.store().bucket(0).segments() < 6
+                            || node.storeStatus().scrubStatus().passes() < 5;
                     i++) {
                 if (append(node, "order-" + i % 7, "x".repeat(500))
                         instanceof AppendResult.Refused(Failure failure)) {
                     assertThat(failure).isInstanceOf(Failure.MailboxFull.class);
                 }
-                assertThat(node.scrubStatus().lastFinding()).isEmpty();
+                assertThat(node.storeStatus().scrubStatus().lastFinding()).isEmpty();
             }
         }
     }

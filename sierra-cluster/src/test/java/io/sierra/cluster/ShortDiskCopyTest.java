@@ -41,7 +41,8 @@ final class ShortDiskCopyTest {
 
             LocalNode replaced = cluster.start(2, disk);
             TestCluster.await(
-                    "the copy stops", () -> replaced.copyReading().decision() == Decision.FULL);
+                    "the copy stops",
+                    () -> replaced.storeStatus().replicaCopyProgress().decision() == Decision.FULL);
             append(cluster.node(0), 1);
             assertThat(disk.usableBytes()).isGreaterThan(32 * MIB + MIB / 2);
 
@@ -75,7 +76,8 @@ final class ShortDiskCopyTest {
                             new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
 
             TestCluster.await(
-                    "a segment moves", () -> replaced.archiveStatus().archivedSegments() > 0);
+                    "a segment moves",
+                    () -> replaced.storeStatus().archiveStatus().archivedSegments() > 0);
         }
     }
 
@@ -83,7 +85,8 @@ final class ShortDiskCopyTest {
         TestCluster.await(
                 "all nodes vote",
                 () ->
-                        Objects.requireNonNull(node.clusterStatus())
+                        Objects.requireNonNull(node.cluster())
+                                                .status()
                                                 .partitions()
                                                 .getFirst()
                                                 .voters()

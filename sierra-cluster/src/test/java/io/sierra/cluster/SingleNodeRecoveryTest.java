@@ -45,7 +45,7 @@ final class SingleNodeRecoveryTest {
     }
 
     private static boolean hasCopies(LocalNode node) {
-        ClusterStatus status = node.clusterStatus();
+        ClusterStatus status = node.cluster().status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(p -> p.leader() >= 0 && p.voters().size() == NODES);

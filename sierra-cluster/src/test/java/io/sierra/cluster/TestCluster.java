@@ -137,7 +137,7 @@ public final class TestCluster implements AutoCloseable {
     String describe() {
         StringBuilder text = new StringBuilder();
         for (LocalNode node : nodes) {
-            ClusterStatus status = node == null ? null : node.clusterStatus();
+            ClusterStatus status = node == null ? null : node.cluster().status();
             if (status != null) {
                 text.append("%nnode %d".formatted(status.nodeIndex()));
                 status.partitions()
@@ -166,7 +166,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     static boolean hasVoters(LocalNode node, int count) {
-        ClusterStatus status = node.clusterStatus();
+        ClusterStatus status = node.cluster().status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition -> partition.voters().size() == count);

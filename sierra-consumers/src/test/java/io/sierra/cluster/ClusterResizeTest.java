@@ -45,7 +45,7 @@ final class ClusterResizeTest {
     @AutoClose final NodeSubscriptions subscriptions = new NodeSubscriptions();
 
     private static ClusterStatus statusOf(LocalNode node) {
-        return Objects.requireNonNull(node.clusterStatus());
+        return Objects.requireNonNull(node.cluster()).status();
     }
 
     private static boolean isPlaced(LocalNode node, int nodeCount, int copies) {
@@ -130,7 +130,7 @@ final class ClusterResizeTest {
                 writer.awaitMore();
                 cluster.stop(2); // misses the resize
                 CheckingSubscriber follower = new CheckingSubscriber(cluster.node(1));
-                cluster.node(1).resize(MANY);
+                cluster.node(1).cluster().resize(MANY);
                 restart(cluster, 0);
                 cluster.start(2);
                 cluster.nodeCount = MANY;
@@ -138,7 +138,7 @@ final class ClusterResizeTest {
                 startWithOtherLayout(cluster, 4);
                 awaitPlaced(cluster, MANY, MANY, FEW);
 
-                cluster.node(4).resize(FEW);
+                cluster.node(4).cluster().resize(FEW);
                 awaitPlaced(cluster, MANY, FEW, FEW);
                 cluster.stop(3);
                 cluster.stop(4);
@@ -164,7 +164,7 @@ final class ClusterResizeTest {
                         refusalOf(cluster.node(0), index).contains("but its partition.count is 32")
                                 && refusalOf(node, 0).contains("but its partition.count is 8"));
         CountDownLatch restart = new CountDownLatch(1);
-        node.onOtherLayout(_ -> true, restart::countDown);
+        node.onLayoutMismatch(_ -> true, restart::countDown);
         restart.await();
         cluster.stop(index);
         cluster.store = common;
@@ -180,10 +180,10 @@ final class ClusterResizeTest {
     void resize_onStandaloneNode_validatesNodeCountBeforeSuggestingRestart() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.resize(1))
+                    .isThrownBy(() -> node.cluster().resize(1))
                     .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.resize(3))
+                    .isThrownBy(() -> node.cluster().resize(3))
                     .withMessageEndingWith("--node-count 3");
         }
     }
@@ -194,15 +194,15 @@ final class ClusterResizeTest {
             cluster.start(0);
             LocalNode node = cluster.node(0);
             assertThatIOException()
-                    .isThrownBy(() -> node.resize(4))
+                    .isThrownBy(() -> node.cluster().resize(4))
                     .withMessage(
                             "the cluster has not formed yet: start all of its nodes before you"
                                     + " resize it");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.resize(1))
+                    .isThrownBy(() -> node.cluster().resize(1))
                     .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> node.resize(2))
+                    .isThrownBy(() -> node.cluster().resize(2))
                     .withMessage(
                             "the node count N must not be less than replication.factor, which is 3"
                                     + " here");

@@ -50,7 +50,9 @@ final class LostQuorumTest {
             assertThat(beating.heartbeats.get() - heartbeats).as("for a moment").isLessThan(20);
             TestCluster.await("the node is cut off", () -> !current.failures.isEmpty());
             assertThat(current.failures).containsExactly(new Failure.NoMajority());
-            assertThat(cluster.node(0).status().events()).as("what can be read").isEqualTo(1);
+            assertThat(cluster.node(0).storeStatus().summary().events())
+                    .as("what can be read")
+                    .isEqualTo(1);
             cluster.start(1);
             assertThat(TestCluster.append(cluster.node(0), "s", ANY, null))
                     .isInstanceOf(AppendResult.Appended.class);

@@ -64,7 +64,7 @@ final class OfflineReplicaTest {
             cluster.startAll();
             var _ = append(cluster.node(0));
             int partition = partitionOn(cluster.node(0));
-            int first = Math.max(0, cluster.node(0).leaderElsewhere(partition));
+            int first = Math.max(0, cluster.node(0).cluster().remoteLeaderOf(partition));
             LocalNode formerLeader = cluster.node(first);
             LocalNode second = cluster.node((first + 1) % 3);
             LocalNode intact = cluster.node((first + 2) % 3);
@@ -77,7 +77,7 @@ final class OfflineReplicaTest {
 
             formerLeader.store().reportDamage(partition, "a bad sector");
             assertReads(formerLeader, append(formerLeader), 2);
-            assertThat(formerLeader.localFailureOf(partition))
+            assertThat(formerLeader.storeStatus().localFailureOf(partition))
                     .isInstanceOf(Failure.PartitionFailed.class);
             var _ = append(intact);
             TestCluster.await(

@@ -61,7 +61,7 @@ final class PartialReplicationTest {
     }
 
     private static boolean isSettled(LocalNode node) {
-        ClusterStatus status = node.clusterStatus();
+        ClusterStatus status = node.cluster().status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition -> partition.voters().size() == COPIES);
@@ -75,7 +75,7 @@ final class PartialReplicationTest {
     }
 
     private static long eventsOf(LocalNode node) {
-        return node.status().events();
+        return node.storeStatus().summary().events();
     }
 
     private static List<Long> sequencesOf(EventReader reader, int partitionId) throws IOException {
@@ -188,7 +188,7 @@ final class PartialReplicationTest {
     }
 
     private static Partition partition(LocalNode node, int partitionId) {
-        return Objects.requireNonNull(node.clusterStatus()).partitions().get(partitionId);
+        return Objects.requireNonNull(node.cluster()).status().partitions().get(partitionId);
     }
 
     @Test

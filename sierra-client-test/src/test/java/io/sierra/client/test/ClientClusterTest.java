@@ -123,7 +123,8 @@ class ClientClusterTest {
     }
 
     private static int leaderOf(RealCluster cluster, int reporter, int partition) {
-        return Objects.requireNonNull(cluster.node(reporter).clusterStatus())
+        return Objects.requireNonNull(cluster.node(reporter).cluster())
+                .status()
                 .partitions()
                 .get(partition)
                 .leader();
@@ -174,7 +175,7 @@ class ClientClusterTest {
                             () -> APPENDS.matcher(operator.call("INFO", "commandstats")).find(),
                             /* expected= */ true);
 
-                    cluster.node(leader).transferLeadership();
+                    cluster.node(leader).cluster().transferLeadership();
                     RealCluster.await(
                             "another node leads",
                             () ->
@@ -372,7 +373,8 @@ class ClientClusterTest {
                 cluster.advertised = node -> proxies.get(node - 1).address();
                 cluster.startAll();
                 int leader =
-                        Objects.requireNonNull(cluster.node(0).clusterStatus())
+                        Objects.requireNonNull(cluster.node(0).cluster())
+                                .status()
                                 .partitions()
                                 .stream()
                                 .filter(partition -> !partition.wanted().contains(0))

@@ -1,6 +1,5 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.RemoteReadManager;
 import java.util.List;
@@ -32,12 +31,12 @@ public final class VisibilityBroadcast {
         this.visibility = visibility;
     }
 
-    /** See {@link Node#onShow}. */
+    /** See {@code Cluster.onVisibilityRequest}. */
     public void onShow(IntConsumer listener) {
         listeners.add(listener);
     }
 
-    /** See {@link Node#awaitVisibleOnAllNodes}. */
+    /** See {@code Cluster.awaitVisibleOnAllNodes}. */
     public void showOn(List<Integer> nodes, int partitionId, long end) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             nodes.forEach(

@@ -1,6 +1,5 @@
 package io.sierra.cluster.erasure;
 
-import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.ControlService;
 import io.sierra.cluster.remote.MovedPartitionEraser;
 import io.sierra.cluster.remote.RemoteReadManager;
@@ -70,7 +69,7 @@ public final class ClusterErasureReporter {
         }
     }
 
-    /** See {@link Node#erasures}. */
+    /** See {@code StoreStatus.eraseStatusByNode}. */
     public List<NodeErasureStatus> on(List<Integer> nodes, @Nullable StreamId streamId) {
         List<Long> ends;
         try {

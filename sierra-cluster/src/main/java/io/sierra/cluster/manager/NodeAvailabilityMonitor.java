@@ -7,6 +7,7 @@ import io.sierra.cluster.health.ClusterConnectivity;
 import io.sierra.cluster.health.FlappingDetector;
 import io.sierra.cluster.membership.QuorumState;
 import io.sierra.cluster.membership.ReplicaFaultReport;
+import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.replica.ReplicaStateSnapshot;
 import io.sierra.cluster.status.DuplicateNodeProcess;
@@ -14,10 +15,10 @@ import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.ReplicaLogGapReport;
 import io.sierra.storage.engine.StoreEngine;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
     private final PartitionMetadataCache known;
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
-    private final BooleanSupplier isStalled;
+    private final Supplier<String> stallReason;
     private final QuorumTracker quorums;
     private final Supplier<MembershipSnapshot> snapshot;
     private final CatchUpTracker catchUp;
@@ -55,7 +56,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
             ClusterConnectivity connectivity,
             BrokenLinkDetector links,
             ReadIndexClient readIndex,
-            BooleanSupplier isStalled,
+            Supplier<String> stallReason,
             QuorumTracker quorums,
             Supplier<MembershipSnapshot> snapshot,
             ClusterThread thread,
@@ -68,7 +69,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
         this.known = known;
         this.connectivity = connectivity;
         this.links = links;
-        this.isStalled = isStalled;
+        this.stallReason = stallReason;
         this.unheard = partitions().boxed().toList();
         this.waits =
                 new LeaderWaitLogger(
@@ -93,7 +94,7 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
         boolean isInUse =
                 known.isHere(partitionId)
                         && !known.offline().contains(partitionId)
-                        && !isStalled.getAsBoolean();
+                        && stallReason().isEmpty();
         return isInUse ? store.reader().watermark(partitionId) : Long.MAX_VALUE;
     }
 
@@ -119,11 +120,31 @@ public final class NodeAvailabilityMonitor implements NodeAvailability {
                 nowNanos, flapping.update(nowNanos, hearsMajority, connectivity.isNodeSilent()));
         // A replica that is loading or offline misses its leader regardless of the network.
         List<Integer> missed = unheard.stream().filter(id -> store.failureOf(id) == null).toList();
-        links.onTick(nowNanos, missed, unheard.isEmpty() && !isStalled.getAsBoolean());
+        links.onTick(nowNanos, missed, unheard.isEmpty() && stallReason().isEmpty());
     }
 
     boolean hearsAllLeaders() {
         return unheard.isEmpty();
+    }
+
+    @Override
+    public @Nullable FencingReason fencingReason() {
+        return snapshot.get().fence();
+    }
+
+    @Override
+    public String stallReason() {
+        return stallReason.get();
+    }
+
+    @Override
+    public boolean knowsLeaderOf(int partitionId) {
+        return known.leaderOf(partitionId) >= 0;
+    }
+
+    @Override
+    public boolean hasAllPartitions() {
+        return known.areAllHere();
     }
 
     @Override

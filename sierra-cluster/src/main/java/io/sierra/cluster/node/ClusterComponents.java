@@ -24,7 +24,6 @@ import io.sierra.cluster.manager.QuorumTracker;
 import io.sierra.cluster.membership.Handshake;
 import io.sierra.cluster.membership.NodeIdentity;
 import io.sierra.cluster.membership.QuorumState;
-import io.sierra.cluster.node.WritePath.SharedComponents;
 import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
@@ -69,9 +68,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the components of a cluster node, such as the append router, the replicas and the cluster
- * manager, connects them with callbacks, and starts and stops them in order. {@link
- * ClusterWritePath} calls the components for local requests, and {@link PeerMessageDispatcher} for
- * messages from other nodes. Thread-safe; {@link ClusterManager} owns the mutable state.
+ * manager, connects them with callbacks, and starts and stops them in order. {@link ClusterNode}
+ * calls the components for local requests, and {@link PeerMessageDispatcher} for messages from
+ * other nodes. Thread-safe; {@link ClusterManager} owns the mutable state.
  */
 final class ClusterComponents {
     /** Maximum number of buckets whose partitions this node copies to new replicas concurrently. */
@@ -319,7 +318,7 @@ final class ClusterComponents {
                 monitors.connectivity(),
                 monitors.links(),
                 readIndex,
-                () -> !stall().isEmpty(),
+                this::stall,
                 quorums,
                 this::nodes,
                 runtime.thread(),
@@ -473,7 +472,7 @@ final class ClusterComponents {
     }
 
     /** Returns why replication is stalled; empty if it is not, or if all nodes' disks are full. */
-    String stall() {
+    private String stall() {
         if (!manager.nodes().isRoomAnywhere()) {
             return "";
         }

@@ -1,9 +1,9 @@
 /**
- * Assembles the write path of a node, which takes an append from the server to the storage engine's
- * writer threads. Start with the interface {@link WritePath}. {@link StandaloneWritePath} writes
- * directly to the local store, and {@code ClusterWritePath} routes an append to the partition's
- * leader. {@code ClusterComponents} creates and connects routing, replication, membership and the
- * other components of a cluster node.
+ * Assembles a node. {@link WritePath} takes an append from the server to the storage engine's
+ * writer threads: {@link StandaloneWritePath} writes directly to the local store, and {@code
+ * ClusterWritePath} routes an append to the partition's leader. {@link Cluster} has the other
+ * operations of a cluster node. Its implementation, {@link ClusterNode}, calls the routing,
+ * replication and membership that {@code ClusterComponents} creates and connects.
  */
 @NullMarked
 package io.sierra.cluster.node;

@@ -2,7 +2,9 @@ package io.sierra.cluster.status;
 
 import io.sierra.cluster.membership.QuorumState;
 import io.sierra.cluster.membership.ReplicaFaultReport;
+import io.sierra.cluster.partition.FencingReason;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the conditions that keep a running cluster node from serving fully, such as replication
@@ -11,6 +13,26 @@ import java.util.List;
 public interface NodeAvailability {
     /** The availability of a standalone node. */
     NodeAvailability STANDALONE = new NodeAvailability() {};
+
+    /** Returns why this node must not serve clients, or null. */
+    default @Nullable FencingReason fencingReason() {
+        return null;
+    }
+
+    /** Returns why replication to this node is stalled, such as a full disk; empty if it is not. */
+    default String stallReason() {
+        return "";
+    }
+
+    /** Returns true if this node knows a leader of the partition, which may be this node. */
+    default boolean knowsLeaderOf(int partitionId) {
+        return true;
+    }
+
+    /** Returns true if this node has a replica of every partition. */
+    default boolean hasAllPartitions() {
+        return true;
+    }
 
     /** Returns true until local readers are known to be close to the partition's leader. */
     default boolean isCatchingUp(int partitionId) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.TestCluster;
-import io.sierra.cluster.node.StandaloneWritePath;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.meta.StoreMetadata;
@@ -97,7 +96,7 @@ final class ConsistentSnapshotTest {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         ConsistentSnapshot snapshot;
         do {
-            snapshot = node.consistentSnapshot();
+            snapshot = node.takeCut(/* skipsUnavailable= */ false);
         } while (!snapshot.isOfOneInstant() && System.nanoTime() - end < 0);
         return snapshot;
     }
@@ -115,7 +114,7 @@ final class ConsistentSnapshotTest {
     @Test
     void snapshot_ofEmptyStandaloneNode_endsAtSequenceZero() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
-            ConsistentSnapshot snapshot = node.consistentSnapshot();
+            ConsistentSnapshot snapshot = node.takeCut(/* skipsUnavailable= */ false);
             assertThat(snapshot.isOfOneInstant()).isTrue();
             assertThat(snapshot.ends())
                     .hasSize(node.partitioning().partitionCount())
@@ -128,7 +127,7 @@ final class ConsistentSnapshotTest {
         AtomicLong appended = new AtomicLong();
         StoreMetadata meta = StoreMetadata.ofEvents(new UUID(1, 2), 1, 1, 1 << 20);
         ConsistentSnapshot snapshot =
-                StandaloneWritePath.snapshotOf(
+                ConsistentSnapshot.ofSingleServer(
                         meta, () -> List.of(appended.incrementAndGet()), meta::features);
         assertThat(snapshot.isOfOneInstant()).isFalse();
         assertThat(snapshot.ends()).containsExactly(appended.get());

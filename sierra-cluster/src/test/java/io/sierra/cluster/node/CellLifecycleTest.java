@@ -76,7 +76,7 @@ final class CellLifecycleTest {
         startNodesUpTo(Math.min(nodeCount, 4));
         awaitCellsAndAppend(1);
         startNodesUpTo(nodeCount);
-        members.getFirst().node().writers.resize(nodeCount);
+        members.getFirst().node().cluster.resize(nodeCount);
         site.pass(5 * SECOND);
         awaitReplication();
 
@@ -116,9 +116,9 @@ final class CellLifecycleTest {
     private void awaitCells() {
         awaitReplication();
         for (SimulatedMachine member : members) {
-            CellLayout layout = Objects.requireNonNull(member.node().writers.topology()).cells();
+            CellLayout layout = Objects.requireNonNull(member.node().cluster.topology()).cells();
             assertThat(layout.cells()).hasSize(members.size() / 3);
-            assertThat(member.node().writers.clusterStatus().partitions())
+            assertThat(member.node().cluster.status().partitions())
                     .extracting(ClusterStatus.Partition::voters)
                     .allMatch(voters ->
                             layout.cells().stream().anyMatch(cell -> cell.containsAll(voters)));

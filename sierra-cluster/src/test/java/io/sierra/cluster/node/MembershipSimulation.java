@@ -125,7 +125,7 @@ public final class MembershipSimulation {
             if (isOneIn(2)) {
                 await(() ->
                         founder.installedClones > 0
-                                || founder.node().writers.cloning().mayHoldFiles());
+                                || founder.node().cluster.cloneService().mayHoldFiles());
             }
             pause(400 * MILLI);
             founder.network = isOneIn(2) ? APART : MAIN;
@@ -278,7 +278,7 @@ public final class MembershipSimulation {
         if (isOneIn(3)) {
             SimulatedMachine asked = site.anyOf(apart);
             site.note("%s confirms the size", asked);
-            asked.node().writers.resize(members.size());
+            asked.node().cluster.resize(members.size());
         }
         site.pass(SETTLE);
         if (removals.isEmpty()) {
@@ -286,7 +286,7 @@ public final class MembershipSimulation {
         }
         apart.forEach(machine -> machine.network = MAIN);
         site.pass(SETTLE);
-        ClusterStatus status = members.getFirst().node().writers.clusterStatus();
+        ClusterStatus status = members.getFirst().node().cluster.status();
         List<SimulatedMachine> left =
                 members.stream().filter(it -> isRemoved(it.index, status)).toList();
         removals.forEach((outcome, removed) ->
@@ -334,10 +334,10 @@ public final class MembershipSimulation {
     }
 
     private static boolean names(SimulatedClusterNode node, SimulatedMachine outsider) {
-        return node.writers.availability().duplicates().stream()
+        return node.cluster.availability().duplicates().stream()
                         .map(DuplicateNodeProcess::address)
                         .anyMatch((outsider.name + ":1")::equals)
-                || node.writers.clusterStatus().nodes().stream()
+                || node.cluster.status().nodes().stream()
                         .anyMatch(
                                 it -> it.clientAddress().equals(outsider.name) && !it.takesPart());
     }
@@ -350,7 +350,10 @@ public final class MembershipSimulation {
                             for (SimulatedMachine member : members) {
                                 SimulatedClusterNode node = member.process();
                                 if (node != null && node.isFenced()) {
-                                    throw new AssertionError(member + ": " + node.writers.fence());
+                                    throw new AssertionError(
+                                            member
+                                                    + ": "
+                                                    + node.cluster.availability().fencingReason());
                                 }
                             }
                         });
@@ -362,7 +365,7 @@ public final class MembershipSimulation {
     }
 
     static boolean isReplicated(SimulatedClusterNode node, List<SimulatedMachine> cluster) {
-        ClusterStatus status = node.writers.clusterStatus();
+        ClusterStatus status = node.cluster.status();
         return status.nodes().stream().filter(ClusterStatus.Member::takesPart).count()
                         >= cluster.size()
                 && status.partitions().stream()
@@ -381,8 +384,7 @@ public final class MembershipSimulation {
         while (!condition.getAsBoolean()) {
             if (site.time().now() > deadline) {
                 StringBuilder text = new StringBuilder("the partitions are not replicated");
-                site.running()
-                        .forEach(it -> text.append("\n" + it + ": " + it.writers.clusterStatus()));
+                site.running().forEach(it -> text.append("\n" + it + ": " + it.cluster.status()));
                 throw new AssertionError(text);
             }
             site.pass(200 * MILLI);

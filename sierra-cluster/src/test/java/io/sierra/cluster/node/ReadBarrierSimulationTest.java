@@ -73,7 +73,7 @@ final class ReadBarrierSimulationTest {
     }
 
     private ClusterStatus.Partition partition(int id) {
-        return node(0).writers.clusterStatus().partitions().get(id);
+        return node(0).cluster.status().partitions().get(id);
     }
 
     private SimulatedClusterNode leader() {
@@ -87,7 +87,7 @@ final class ReadBarrierSimulationTest {
     private static CompletableFuture<@Nullable Failure> read(
             SimulatedClusterNode node, int... ids) {
         CompletableFuture<@Nullable Failure> result = new CompletableFuture<>();
-        node.writers.readBarriers().start(ids, result::complete);
+        node.cluster.readBarriers().start(ids, result::complete);
         return result;
     }
 
@@ -318,7 +318,7 @@ final class ReadBarrierSimulationTest {
         formCluster(3, 1);
         SimulatedClusterNode alone = follower();
         alone.machine.network = APART;
-        ReadBarriers barriers = alone.writers.readBarriers();
+        ReadBarriers barriers = alone.cluster.readBarriers();
         long ticket = barriers.ticket();
         Failure failure = resultOf(read(alone, 0));
         List<Failure> results = new ArrayList<>();

@@ -93,7 +93,7 @@ final class ReplacedVoterTest {
     }
 
     private static boolean showsAllVoters(SimulatedMachine machine) {
-        return machine.node().writers.clusterStatus().partitions().stream()
+        return machine.node().cluster.status().partitions().stream()
                 .allMatch(partition -> partition.voters().size() == NODES);
     }
 }

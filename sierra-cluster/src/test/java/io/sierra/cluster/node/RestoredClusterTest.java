@@ -82,7 +82,7 @@ final class RestoredClusterTest {
             site.pass(10 * SECOND);
             assertThat(append(restored, 0))
                     .isEqualTo(new AppendResult.Refused(new Failure.AwaitingReplicas(0)));
-            assertThat(restored.node().writers.connectivity().hearsMajority()).isTrue();
+            assertThat(restored.node().cluster.leaderConnectivity().hearsMajority()).isTrue();
             restored.restart();
         }
     }
@@ -125,7 +125,7 @@ final class RestoredClusterTest {
     }
 
     private static int cellCountOf(SimulatedMachine machine) {
-        return Objects.requireNonNull(machine.node().writers.topology()).cells().cells().size();
+        return Objects.requireNonNull(machine.node().cluster.topology()).cells().cells().size();
     }
 
     @Test
@@ -159,7 +159,7 @@ final class RestoredClusterTest {
         assertThat(append(restored, 0)).isInstanceOf(AppendResult.Appended.class);
         machines.get(1).start();
         site.passUntil(() ->
-                restored.node().writers.clusterStatus().partitions().stream()
+                restored.node().cluster.status().partitions().stream()
                         .allMatch(partition -> partition.voters().size() == 2));
     }
 

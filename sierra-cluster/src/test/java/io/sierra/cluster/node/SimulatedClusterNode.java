@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** One process: the server's own {@link ClusterWritePath} and store, in virtual time. */
+/** One process: the server's own {@link ClusterNode} and store, in virtual time. */
 final class SimulatedClusterNode {
     static final Duration APPEND_TIMEOUT = Duration.ofSeconds(2);
 
@@ -48,7 +48,7 @@ final class SimulatedClusterNode {
     final SimulatedTransport transport;
     final ReplicaStateTable table;
     final RemoteReadManager remote;
-    final ClusterWritePath writers;
+    final ClusterNode cluster;
     final Member self;
 
     private final SimulatedSite site;
@@ -93,12 +93,12 @@ final class SimulatedClusterNode {
                         events::failureOf,
                         transport::send,
                         APPEND_TIMEOUT);
-        this.writers =
-                new ClusterWritePath(
+        this.cluster =
+                new ClusterNode(
                         NodeOptions.in(Path.of(machine.name)).withStore(site.options()),
                         events,
                         disk,
-                        new WritePath.SharedComponents(
+                        new SharedComponents(
                                 options,
                                 identity,
                                 transport,
@@ -122,10 +122,11 @@ final class SimulatedClusterNode {
     }
 
     private void stepClone() {
-        writers.cloning().step();
-        if (writers.cloning().completion().isDone()) {
+        cluster.cloneService().step();
+        if (cluster.cloneService().completion().isDone()) {
             try {
-                machine.install(writers.cloning().completion().resultNow(), store.store().engine());
+                machine.install(
+                        cluster.cloneService().completion().resultNow(), store.store().engine());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -215,22 +216,23 @@ final class SimulatedClusterNode {
     }
 
     boolean isFenced() {
-        return writers.fence() != null;
+        return cluster.availability().fencingReason() != null;
     }
 
     Future<Boolean> remove(int node) throws IOException {
-        return ((ClusterAdmin) writers.topology()).beginRemoval(node);
+        return ((ClusterAdmin) cluster.topology()).beginRemoval(node);
     }
 
     Future<Boolean> moveIntoCells() throws IOException {
-        return ((ClusterAdmin) writers.topology()).beginMoveIntoCells();
+        return ((ClusterAdmin) cluster.topology()).beginMoveIntoCells();
     }
 
     /** Appends an event as a client would. The result is complete after the append timeout. */
     Future<AppendResult> append(int partitionId) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         Failure refusal =
-                writers.offer(site.appendTo(partitionId, SimulatedSite.sinkOf(result::complete)));
+                cluster.writePath()
+                        .offer(site.appendTo(partitionId, SimulatedSite.sinkOf(result::complete)));
         if (refusal != null) {
             result.complete(new AppendResult.Refused(refusal));
         }
@@ -245,7 +247,7 @@ final class SimulatedClusterNode {
     /** Releases the resources of a process whose machine has lost power. */
     void discard() {
         isDown = true;
-        writers.cloning().close();
+        cluster.cloneService().close();
         transport.close();
         remote.close();
         try {

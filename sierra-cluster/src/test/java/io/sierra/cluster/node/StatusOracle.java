@@ -51,7 +51,7 @@ final class StatusOracle {
                     !node.isFenced(),
                     "the member %s is fenced: %s",
                     node,
-                    String.valueOf(node.writers.fence()));
+                    String.valueOf(node.cluster.availability().fencingReason()));
             appends.add(IntStream.range(0, acknowledged.length).mapToObj(node::append).toList());
         }
         while (!appends.stream().flatMap(List::stream).allMatch(Future::isDone)) {
@@ -87,7 +87,7 @@ final class StatusOracle {
     private static void checkNodes(
             SimulatedClusterNode node, List<SimulatedClusterNode> reachable) {
         List<String> shown =
-                node.writers.clusterStatus().nodes().stream()
+                node.cluster.status().nodes().stream()
                         .filter(ClusterStatus.Member::takesPart)
                         .map(ClusterStatus.Member::clientAddress)
                         .sorted()
@@ -101,8 +101,8 @@ final class StatusOracle {
             int id,
             boolean hasCommitted,
             List<SimulatedClusterNode> reachable) {
-        int leader = node.writers.clusterStatus().partitions().get(id).leader();
-        QuorumState quorum = node.writers.availability().quorums().get(id);
+        int leader = node.cluster.status().partitions().get(id).leader();
+        QuorumState quorum = node.cluster.availability().quorums().get(id);
         String shown =
                 "%s shows partition %d with leader %d and quorum %s"
                         .formatted(node, id, leader, quorum);

@@ -109,7 +109,7 @@ final class SegmentScrubberTest {
 
     private static LocalNode scrubbed(LocalNode node) {
         node.maintenance().startScrub(FAST);
-        while (node.scrubStatus().passes() == 0) {
+        while (node.storeStatus().scrubStatus().passes() == 0) {
             PollingSupport.pause();
         }
         return node;
@@ -169,7 +169,7 @@ final class SegmentScrubberTest {
     @Test
     void intactStore_hasNoFindings() throws IOException {
         try (LocalNode node = scrubbed()) {
-            ScrubStatus status = node.scrubStatus();
+            ScrubStatus status = node.storeStatus().scrubStatus();
             assertThat(status.state()).isEqualTo("waiting");
             assertThat(status.readBytes()).isPositive();
             assertThat(status.findings()).isZero();
@@ -190,8 +190,8 @@ final class SegmentScrubberTest {
             assertThat(failed).hasSize(1);
             assertThat(node.failureOf(failed.getFirst()))
                     .isInstanceOf(Failure.PartitionFailed.class);
-            assertThat(node.scrubStatus().findings()).isEqualTo(1);
-            assertThat(node.scrubStatus().lastFinding())
+            assertThat(node.storeStatus().scrubStatus().findings()).isEqualTo(1);
+            assertThat(node.storeStatus().scrubStatus().lastFinding())
                     .startsWith(file("data.evts") + " at offset ");
         }
         try (LocalNode node = open()) {
@@ -216,7 +216,7 @@ final class SegmentScrubberTest {
             while (failed(node).isEmpty()) {
                 PollingSupport.pause();
             }
-            ScrubStatus status = node.scrubStatus();
+            ScrubStatus status = node.storeStatus().scrubStatus();
             assertThat(status.readBytes()).isLessThan(status.plannedBytes() / 2);
             assertThat(status.findings()).isEqualTo(1);
         }
@@ -240,8 +240,8 @@ final class SegmentScrubberTest {
             }
             failed.addAll(failed(node));
             assertThat(failed).hasSize(1);
-            assertThat(node.scrubStatus().findings()).isEqualTo(1);
-            assertThat(node.scrubStatus().passes()).isZero();
+            assertThat(node.storeStatus().scrubStatus().findings()).isEqualTo(1);
+            assertThat(node.storeStatus().scrubStatus().passes()).isZero();
         }
         try (LocalNode node = open()) {
             assertThat(failed(node)).as("after a restart").isEqualTo(failed);
@@ -288,8 +288,8 @@ final class SegmentScrubberTest {
         try (LocalNode node = open()) {
             flip(file("index.eidx"), 70);
             scrubbed(node);
-            assertThat(node.scrubStatus().findings()).isEqualTo(1);
-            assertThat(node.scrubStatus().lastFinding()).contains("index.eidx");
+            assertThat(node.storeStatus().scrubStatus().findings()).isEqualTo(1);
+            assertThat(node.storeStatus().scrubStatus().lastFinding()).contains("index.eidx");
             assertThat(failed(node)).isEmpty();
             assertThat(Files.readAllBytes(file("index.eidx"))).isEqualTo(whole);
         }
@@ -301,6 +301,6 @@ final class SegmentScrubberTest {
         node.maintenance().startScrub(SLOW);
         node.close();
 
-        assertThat(node.scrubStatus().passes()).isZero();
+        assertThat(node.storeStatus().scrubStatus().passes()).isZero();
     }
 }

@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.consumers.groups.state.GroupProblemReport;
 import io.sierra.protocol.id.StreamId;
@@ -66,7 +67,10 @@ final class CheckpointRewinder implements AutoCloseable {
         if (directory != null) {
             PendingRewind.readAll(directory)
                     .forEach(rewind -> finishInBackground(rewind, directory));
-            node.onRewind(rewind -> finishInBackground(rewind.write(directory), directory));
+            Cluster cluster = node.cluster();
+            if (cluster != null) {
+                cluster.onRewind(rewind -> finishInBackground(rewind.write(directory), directory));
+            }
         }
     }
 
@@ -120,7 +124,8 @@ final class CheckpointRewinder implements AutoCloseable {
     /** Rewinds the checkpoints that are stored in the available partitions. */
     private PendingRewind advance(PendingRewind rewind, Device directory) {
         Set<Integer> finished = new HashSet<>(rewind.finished());
-        ClusterStatus cluster = node.clusterStatus();
+        Cluster member = node.cluster();
+        ClusterStatus cluster = member == null ? null : member.status();
         for (int id = 0;
                 id < node.partitioning().partitionCount() && closing.getCount() > 0;
                 id++) {

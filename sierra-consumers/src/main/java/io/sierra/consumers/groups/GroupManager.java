@@ -358,7 +358,7 @@ public final class GroupManager implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         threads.shutdownNow();
-        if (node.topology() == null) { // a cluster node could wait for a quorum
+        if (node.cluster() == null) { // a cluster node could wait for a quorum
             List.copyOf(cache.ids()).forEach(this::consolidate);
         }
     }

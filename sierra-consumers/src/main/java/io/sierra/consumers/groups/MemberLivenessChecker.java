@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.consumers.groups.state.GroupMember;
 import io.sierra.consumers.groups.state.MemberState;
@@ -8,6 +9,7 @@ import io.sierra.server.info.ClusterNodes;
 import io.sierra.storage.concurrent.Published;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether the node through which a consumer group member joined is still up, and has not
@@ -29,7 +31,7 @@ final class MemberLivenessChecker {
     }
 
     MemberState stateOf(GroupMember member) {
-        ClusterStatus cluster = node.clusterStatus();
+        ClusterStatus cluster = clusterStatus();
         int index = cluster == null ? 0 : cluster.nodeIndex();
         long since =
                 cluster == null ? startMillis : ClusterNodes.get(cluster, index).upSinceMillis();
@@ -39,7 +41,7 @@ final class MemberLivenessChecker {
     /** Returns a positive number that changes when this server restarts. */
     long incarnation() {
         if (knownIncarnation == 0) { // every poll asks, and the status describes all partitions
-            ClusterStatus cluster = node.clusterStatus();
+            ClusterStatus cluster = clusterStatus();
             knownIncarnation =
                     cluster == null
                             ? singleIncarnation
@@ -50,7 +52,7 @@ final class MemberLivenessChecker {
 
     /** Returns true if a server still runs, which proves that the store has not been restored. */
     boolean isRunning(long incarnation) {
-        ClusterStatus cluster = node.clusterStatus();
+        ClusterStatus cluster = clusterStatus();
         return cluster == null
                 ? incarnation == singleIncarnation
                 : cluster.nodes().stream()
@@ -59,13 +61,13 @@ final class MemberLivenessChecker {
 
     /** Returns true if the member joined on this node, possibly before a restart. */
     boolean isHere(MemberState member) {
-        ClusterStatus cluster = node.clusterStatus();
+        Cluster cluster = node.cluster();
         return cluster == null || member.node() == cluster.nodeIndex();
     }
 
     /** Returns true if the member's node is reachable and has not restarted since the join. */
     boolean isUp(MemberState member) {
-        ClusterStatus cluster = node.clusterStatus();
+        ClusterStatus cluster = clusterStatus();
         if (cluster == null) {
             return member.nodeStartMillis() == startMillis;
         }
@@ -74,5 +76,10 @@ final class MemberLivenessChecker {
                         other.index() == member.node()
                                 && other.isUp()
                                 && other.upSinceMillis() == member.nodeStartMillis());
+    }
+
+    private @Nullable ClusterStatus clusterStatus() {
+        Cluster cluster = node.cluster();
+        return cluster == null ? null : cluster.status();
     }
 }

@@ -29,7 +29,7 @@ final class CaughtUpStreamFinder {
 
     /** Returns the indexes of the streams that are certainly empty. Blocks. */
     BitSet in(List<StreamId> streams) {
-        IntPredicate isLatest = node.seesLatest() ? _ -> true : awaitLatest(streams);
+        IntPredicate isLatest = node.cluster() == null ? _ -> true : awaitLatest(streams);
         BitSet empty = new BitSet();
         for (int i = 0; i < streams.size(); i++) {
             GroupCallBatcher queue = queues.get(streams.get(i));

@@ -419,7 +419,7 @@ final class GroupCallBatcher {
     private void serve(List<GroupCall> open) throws IOException {
         boolean isLatest =
                 mustAskLeader
-                        || node.seesLatest()
+                        || node.cluster() == null
                         || open.stream().anyMatch(GroupCall::needsLatest);
         mustAskLeader = false;
         boolean isCalled = !open.stream().allMatch(MonitoringCall.class::isInstance);

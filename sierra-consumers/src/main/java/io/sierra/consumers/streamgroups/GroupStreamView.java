@@ -52,7 +52,7 @@ public final class GroupStreamView {
     /** Locates a stream under its default partition key, or else its first explicit key. Blocks. */
     static GroupStreamView find(Node node, StreamId id) throws IOException {
         GroupStreamView stream = findLocally(node, id);
-        if (stream.exists() || node.seesLatest()) {
+        if (stream.exists() || node.cluster() == null) {
             return stream;
         }
         stream.refreshFromLeader();
@@ -106,7 +106,7 @@ public final class GroupStreamView {
 
     /** Blocks until the node's readers see every committed event of the partitions. */
     static void awaitLatest(Node node, int... partitionIds) {
-        Failure failure = node.seesLatest() ? null : node.readBarrier(partitionIds).join();
+        Failure failure = node.readBarrier(partitionIds).join();
         if (failure != null) {
             throw new RefusedException(failure);
         }

@@ -31,6 +31,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
+import io.sierra.server.testing.FakeCluster;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -105,8 +106,8 @@ final class LocalGroupCoordinatorTest {
                                     if (method.getName().equals("offer") && failure != null) {
                                         return fail((AppendRequest) arguments[0]);
                                     }
-                                    if (method.getName().equals("clusterStatus")) {
-                                        return cluster;
+                                    if (method.getName().equals("cluster")) {
+                                        return cluster == null ? null : FakeCluster.of(cluster);
                                     }
                                     if (method.getName().equals("reader") && isRemote) {
                                         return remoteReader();

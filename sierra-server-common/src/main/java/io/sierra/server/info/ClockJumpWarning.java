@@ -1,5 +1,7 @@
 package io.sierra.server.info;
 
+import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
@@ -12,8 +14,11 @@ import org.jspecify.annotations.Nullable;
 public final class ClockJumpWarning {
     private ClockJumpWarning() {}
 
-    /** Joins the warnings for clock jumps, given by node index; returns null if there are none. */
-    public static @Nullable String ofAll(Map<Integer, Long> jumpMillis, int ownNode) {
+    /** Joins the warnings for the clock jumps of all nodes; null if there are none. Blocks. */
+    public static @Nullable String ofAll(Node local) {
+        Map<Integer, Long> jumpMillis = local.storeStatus().clockJumpMillisByNode();
+        Cluster cluster = local.cluster();
+        int ownNode = cluster == null ? -1 : cluster.nodeIndex();
         StringJoiner messages = new StringJoiner(". ");
         jumpMillis.forEach((node, millis) ->
                 messages.add(of(node == ownNode ? "this node" : "node " + node, millis)));

@@ -2,7 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.CellLayout;
-import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.ClusterStatus.Conflict;
 import io.sierra.cluster.status.ClusterStatus.Member;
@@ -58,9 +58,9 @@ public final class ClusterInfoSection {
 
     /** Samples the leader changes. */
     void onTick(long nowNanos) {
-        ClusterStatus status = node.clusterStatus();
-        if (status != null) {
-            leaderChanges.sample(status, nowNanos);
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            leaderChanges.sample(cluster.status(), nowNanos);
         }
     }
 
@@ -80,10 +80,11 @@ public final class ClusterInfoSection {
      */
     void summary(InfoWriter out) {
         out.field(ENABLED, 0); // with 1, clients would request Redis Cluster slots
-        ClusterStatus status = node.clusterStatus();
-        if (status == null) {
+        Cluster cluster = node.cluster();
+        if (cluster == null) {
             return;
         }
+        ClusterStatus status = cluster.status();
         ClusterHealth health = new ClusterHealth(status);
         QuorumReport quorums = quorumsOf(status);
         List<DuplicateNodeProcess> duplicates = node.availability().duplicates();
@@ -117,12 +118,11 @@ public final class ClusterInfoSection {
                                     .distinct()
                                     .toList()));
         }
-        TopologyAdmin topology = node.topology();
-        Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
+        Map<Integer, String> zones = cluster.topology().zones();
         out.field(
                 ZoneFailureTolerance.FIELD,
                 ZoneFailureTolerance.of(status, zones, health.nodesUp()));
-        cells(out, topology == null ? CellLayout.UNKNOWN : topology.cells());
+        cells(out, cluster.topology().cells());
         warnings(out, duplicates);
         problems.writeFields(out::field);
         ReplicaCopyStatus.of(node, status).ifPresent(copy -> copy.writeFields(out::field));
@@ -188,8 +188,9 @@ public final class ClusterInfoSection {
 
     /** Writes one line per partition, of which there may be thousands. */
     void partitions(InfoWriter out) {
-        ClusterStatus status = node.clusterStatus();
-        if (status != null) {
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            ClusterStatus status = cluster.status();
             QuorumReport quorums = quorumsOf(status);
             Map<Integer, String> problems =
                     new ClusterHealth(status).problems(quorums, System.currentTimeMillis());

@@ -10,6 +10,7 @@ import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -41,7 +42,7 @@ public record ReplicaCopyStatus(
 
     /** Returns the status of the node's copy, or empty if the node has nothing to copy. */
     public static Optional<ReplicaCopyStatus> of(Node node, ClusterStatus cluster) {
-        ReplicaCopyProgress.Reading reading = node.copyReading();
+        ReplicaCopyProgress.Reading reading = node.storeStatus().replicaCopyProgress();
         List<Partition> joining =
                 cluster.partitions().stream()
                         .filter(partition -> partition.wanted().contains(cluster.nodeIndex()))
@@ -55,7 +56,7 @@ public record ReplicaCopyStatus(
         if (lagAsVoter != null && reading.isActive()) {
             entries += lagAsVoter;
         }
-        CloneProgress clone = node.cloneProgress();
+        CloneProgress clone = Objects.requireNonNull(node.cluster()).cloneProgress();
         if (clone != null) {
             return Optional.of(cloning(entries, clone));
         }
@@ -66,8 +67,12 @@ public record ReplicaCopyStatus(
                 joining.stream().anyMatch(it -> it.voters().size() < cluster.replicationFactor());
         return Optional.of(
                 switch (reading.decision()) {
-                    case FULL -> withoutSpace(entries, node.archiveStatus());
-                    case WAIT -> waiting(entries, reading, node.compressionStatus().problem());
+                    case FULL -> withoutSpace(entries, node.storeStatus().archiveStatus());
+                    case WAIT ->
+                            waiting(
+                                    entries,
+                                    reading,
+                                    node.storeStatus().compressionStatus().problem());
                     case WRITE ->
                             reading.isActive()
                                     ? progressing("running", entries, reading, "")

@@ -45,7 +45,7 @@ final class StoreInfoSections {
      * other buckets are available.
      */
     void persistence(InfoWriter out) {
-        NodeStatus status = node.status();
+        NodeStatus status = node.storeStatus().summary();
         out.field("loading", 0);
         out.field("async_loading", 0);
         out.field("rdb_bgsave_in_progress", 0);
@@ -63,15 +63,15 @@ final class StoreInfoSections {
         disk(out, status);
         deadlines(out);
         scrub(out);
-        healing(out, node.healingStatus());
+        healing(out, node.storeStatus().healingStatus());
         backups(out, new BackupTimestampFiles(Path.of(status.directory())));
-        out.field("erase_delay_ms", node.eraseDelayMillis());
+        out.field("erase_delay_ms", node.storeStatus().eraseDelayMillis());
         out.field("retention_enabled", node.features().contains(FormatFeatures.EXPIRED) ? 1 : 0);
-        SegmentAges ages = node.ages();
+        SegmentAges ages = node.storeStatus().segmentAges();
         out.field("retention_clock_jump_ms", ages == null ? 0 : ages.watch().jumpMillis());
         RestoreStatus.write(out, node.restoreState());
-        compression(out, node.compressionStatus());
-        archive(out, node.archiveStatus());
+        compression(out, node.storeStatus().compressionStatus());
+        archive(out, node.storeStatus().archiveStatus());
         rebuild(out, status.rebuild());
         indexes(out, status.indexes());
         out.field("mapped_files", status.mappings().files());
@@ -98,7 +98,7 @@ final class StoreInfoSections {
     }
 
     private void deadlines(InfoWriter out) {
-        DeadlineService deadlines = node.deadlines();
+        DeadlineService deadlines = node.storeStatus().deadlineService();
         DeadlineStatus status = deadlines == null ? DeadlineStatus.NONE : deadlines.status();
         out.field("deadlines_pending", status.pending());
         out.field("deadlines_overdue_ms", status.overdueMillis());
@@ -106,12 +106,13 @@ final class StoreInfoSections {
 
     private long failedPartitions() {
         return IntStream.range(0, node.partitioning().partitionCount())
-                .filter(id -> node.localFailureOf(id) instanceof Failure.PartitionFailed)
+                .filter(id ->
+                        node.storeStatus().localFailureOf(id) instanceof Failure.PartitionFailed)
                 .count();
     }
 
     private void scrub(InfoWriter out) {
-        ScrubStatus scrub = node.scrubStatus();
+        ScrubStatus scrub = node.storeStatus().scrubStatus();
         out.field("scrub_state", scrub.state());
         out.field("scrub_read_bytes", scrub.readBytes());
         out.field("scrub_planned_bytes", scrub.plannedBytes());
@@ -196,7 +197,7 @@ final class StoreInfoSections {
     }
 
     private String stateOf(int partition) {
-        return switch (node.localFailureOf(partition)) {
+        return switch (node.storeStatus().localFailureOf(partition)) {
             case null -> "";
             case Failure.PartitionLoading _ -> ",state=loading";
             case Failure.PartitionFailed(_, String reason) -> ",state=failed,reason=" + reason;

@@ -40,7 +40,7 @@ public final class TrafficHistory {
         this.metrics = metrics;
         this.events = new CommittedEventCounter(node);
         // At startup a cluster has no leaders to ask for the event count.
-        this.before = count(node.seesLatest() ? events.count() : OptionalLong.empty());
+        this.before = count(node.cluster() == null ? events.count() : OptionalLong.empty());
     }
 
     private Counts count(OptionalLong eventCount) {

@@ -1,17 +1,17 @@
 package io.sierra.server.testing;
 
-import io.sierra.cluster.Node;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.consistency.ReadBarriers;
-import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.scrub.ScrubStatus;
 import io.sierra.cluster.status.CloneProgress;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.status.StoreStatus;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
@@ -20,7 +20,6 @@ import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.resources.ReplicaCopyProgress;
-import io.sierra.storage.write.BackPressureCounts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,16 +38,17 @@ import org.jspecify.annotations.Nullable;
  * An in-memory node with one writer thread per bucket. Events become visible before they are
  * acknowledged. Tests can block its appends and reads, or make them fail.
  */
-public final class FakeNode implements Node {
+public final class FakeNode extends AbstractMemoryNode {
     /** Close this gate to block appends after they have been accepted. */
     public final ThreadGate appendGate = new ThreadGate();
 
     /** Close this gate to block reads after they have started. */
     public final ThreadGate readGate = new ThreadGate();
 
-    private final BackPressureCounts backPressure = new BackPressureCounts();
     private final ReadBarriers barriers =
             new FakeReadBarriers((receiver, id) -> readIndex(id, receiver));
+    private final FakeCluster cluster = new FakeCluster(barriers);
+    private final FakeStoreStatus storeStatus = new FakeStoreStatus(this::summary, this::failureOf);
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
     private final List<BlockingQueue<AppendRequest>> mailboxes;
@@ -56,26 +56,19 @@ public final class FakeNode implements Node {
     private final FakeReader reader;
     private final CommitPublisher commits;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
-    private volatile ReplicaCopyProgress.Reading copyReading = ReplicaCopyProgress.Reading.IDLE;
-    private volatile @Nullable CloneProgress cloneProgress;
     private volatile @Nullable Failure rejection;
-    private volatile @Nullable ClusterStatus clusterStatus;
-    private volatile ScrubStatus scrubStatus = ScrubStatus.OFF;
     private volatile boolean closed;
+    private volatile boolean isInCluster;
     private volatile String bucketState = "writable";
     private volatile String stall = "";
     public volatile String hang = "";
     private volatile @Nullable Failure appendFailure;
-    private volatile int guaranteedReplicas = 1;
 
     /** Simulates the leaders' read index replies; null if local reads are always current. */
     private volatile @Nullable ObjIntConsumer<ReadIndexCallback> leaders;
 
     /** Whether the node has heard no majority for too long; needs {@link #follow}. */
     public volatile boolean isCutOff;
-
-    /** Set before a server starts, to make it confirm its users as a cluster node does. */
-    public volatile @Nullable UserListTracker userList;
 
     /** Set before a server starts, to let it keep small files. */
     public volatile @Nullable Device directory;
@@ -134,30 +127,36 @@ public final class FakeNode implements Node {
                         .toList();
     }
 
+    /** Makes this a cluster node, and returns its cluster. */
+    public FakeCluster join() {
+        isInCluster = true;
+        return cluster;
+    }
+
     public void join(ClusterStatus status) {
-        clusterStatus = status;
+        join().status = status;
+    }
+
+    @Override
+    public @Nullable Cluster cluster() {
+        return isInCluster ? cluster : null;
+    }
+
+    @Override
+    public StoreStatus storeStatus() {
+        return storeStatus;
     }
 
     public void reportCopy(ReplicaCopyProgress.Reading reading) {
-        copyReading = reading;
-    }
-
-    @Override
-    public ReplicaCopyProgress.Reading copyReading() {
-        return copyReading;
+        storeStatus.replicaCopyProgress = reading;
     }
 
     public void reportClone(CloneProgress progress) {
-        cloneProgress = progress;
-    }
-
-    @Override
-    public @Nullable CloneProgress cloneProgress() {
-        return cloneProgress;
+        join().cloneProgress = progress;
     }
 
     public void reportScrub(ScrubStatus status) {
-        scrubStatus = status;
+        storeStatus.scrubStatus = status;
     }
 
     /** Makes the node report that it receives no new events, for the given reason. */
@@ -168,36 +167,24 @@ public final class FakeNode implements Node {
     /** Makes the node act as a follower, which gets read indexes from {@code newLeaders}. */
     public void follow(ObjIntConsumer<ReadIndexCallback> newLeaders) {
         leaders = newLeaders;
+        isInCluster = true;
     }
 
     @Override
-    public @Nullable UserListTracker userList() {
-        return userList;
-    }
-
-    @Override
-    public boolean seesLatest() {
-        return leaders == null;
+    public CompletableFuture<@Nullable Failure> readBarrier(int[] partitionIds) {
+        CompletableFuture<@Nullable Failure> barrier = new CompletableFuture<>();
+        barriers.start(partitionIds, barrier::complete);
+        return barrier;
     }
 
     @Override
     public void readIndex(int partitionId, ReadIndexCallback receiver) {
         ObjIntConsumer<ReadIndexCallback> asked = leaders;
         if (asked == null) {
-            Node.super.readIndex(partitionId, receiver);
+            super.readIndex(partitionId, receiver);
         } else {
             asked.accept(receiver, partitionId);
         }
-    }
-
-    @Override
-    public @Nullable ReadBarriers readBarriers() {
-        return leaders == null ? null : barriers;
-    }
-
-    @Override
-    public BackPressureCounts backPressure() {
-        return backPressure;
     }
 
     /** Rejects appends with the given failure, or accepts them again if it is null. */
@@ -211,12 +198,7 @@ public final class FakeNode implements Node {
     }
 
     public void guaranteeReplicas(int replicas) {
-        guaranteedReplicas = replicas;
-    }
-
-    @Override
-    public int guaranteedReplicas() {
-        return guaranteedReplicas;
+        join().guaranteedReplicaCount = replicas;
     }
 
     @Override
@@ -276,8 +258,7 @@ public final class FakeNode implements Node {
         return commits;
     }
 
-    @Override
-    public NodeStatus status() {
+    private NodeStatus summary() {
         List<NodeStatus.BucketStatus> buckets =
                 IntStream.range(0, partitioning.bucketCount())
                         .mapToObj(b ->
@@ -304,28 +285,18 @@ public final class FakeNode implements Node {
     }
 
     @Override
-    public String stall() {
-        return stall;
-    }
-
-    @Override
     public NodeAvailability availability() {
         return new NodeAvailability() {
             @Override
             public String hang() {
                 return hang;
             }
+
+            @Override
+            public String stallReason() {
+                return stall;
+            }
         };
-    }
-
-    @Override
-    public @Nullable ClusterStatus clusterStatus() {
-        return clusterStatus;
-    }
-
-    @Override
-    public ScrubStatus scrubStatus() {
-        return scrubStatus;
     }
 
     @Override

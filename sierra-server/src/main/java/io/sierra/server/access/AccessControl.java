@@ -2,6 +2,7 @@ package io.sierra.server.access;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.Failure;
@@ -69,7 +70,11 @@ public final class AccessControl implements AutoCloseable {
         accounts = new AccountRegistry(User.initialDefault(commands), budget);
         Path usersFile = options.usersFile();
         hasUsersFile = usersFile != null;
-        confirmation = new UserListConfirmation(node.userList(), readsLocally || hasUsersFile);
+        Cluster cluster = node.cluster();
+        confirmation =
+                new UserListConfirmation(
+                        cluster == null ? null : cluster.userListTracker(),
+                        readsLocally || hasUsersFile);
         AclFileFormat lines = new AclFileFormat(commands);
         UserCacheFile cache = new UserCacheFile(options.cacheFile(), lines);
         stream = new UserStream(node, lines, cache, confirmation);
@@ -203,7 +208,7 @@ public final class AccessControl implements AutoCloseable {
 
     /** Returns true if the accounts always reflect all acknowledged changes. */
     public boolean isAlwaysCurrent() {
-        return hasUsersFile || node.seesLatest();
+        return hasUsersFile || node.cluster() == null;
     }
 
     /** Completes with null once the accounts reflect all acknowledged changes. Never blocks. */

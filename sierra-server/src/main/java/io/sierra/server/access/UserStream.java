@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.health.UserListTracker;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.reply.Failure;
@@ -119,10 +120,12 @@ final class UserStream implements AutoCloseable {
         if (applied.version() != UserListTracker.UNKNOWN) {
             loaded.countDown();
         }
-        if (node.seesLatest()) {
+        Cluster cluster = node.cluster();
+        if (cluster == null) {
             poll();
+        } else {
+            cluster.onVisibilityRequest(this::onVisibilityRequest);
         }
-        node.onShow(this::onShow);
         poller.start();
     }
 
@@ -152,11 +155,11 @@ final class UserStream implements AutoCloseable {
     }
 
     private void poll() {
-        if (!node.seesLatest()) {
+        if (node.cluster() != null) {
             pollBarrier();
         }
         long latestVersion = confirmation.latestVersion();
-        if (hasRead || node.seesLatest()) {
+        if (hasRead || node.cluster() == null) {
             var _ = tryRefresh(ANY_VERSION);
         } else if (isLoaded() && latestVersion > applied.version()) {
             // The cache is outdated, and a replica may have the changes even without a quorum.
@@ -204,7 +207,7 @@ final class UserStream implements AutoCloseable {
         }
     }
 
-    private void onShow(int changedPartition) {
+    private void onVisibilityRequest(int changedPartition) {
         if (changedPartition == partitionId) {
             var _ = tryRefresh(ANY_VERSION);
         }
@@ -284,7 +287,7 @@ final class UserStream implements AutoCloseable {
 
     private void tryRecordPendingLogin() {
         try {
-            if (pendingLogin.isSet() && node.knowsLeaderOf(partitionId)) {
+            if (pendingLogin.isSet() && node.availability().knowsLeaderOf(partitionId)) {
                 recordPendingLogin();
             }
         } catch (AclRuleException e) {
@@ -309,7 +312,10 @@ final class UserStream implements AutoCloseable {
             boolean isWritten = stream.compareAndAppend(() -> prepare(eventName, payload));
             refresh(ANY_VERSION);
             // Not under the lock: another node may be waiting for this node at the same time.
-            node.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
+            Cluster cluster = node.cluster();
+            if (cluster != null) {
+                cluster.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
+            }
             return isWritten;
         } catch (IOException e) {
             throw new AclRuleException("Users cannot be read now: " + e.getMessage());

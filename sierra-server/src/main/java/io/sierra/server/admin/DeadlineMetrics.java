@@ -12,7 +12,7 @@ final class DeadlineMetrics {
     private DeadlineMetrics() {}
 
     static void addTo(MetricFamilyBuilder out, Node node) {
-        DeadlineService deadlines = node.deadlines();
+        DeadlineService deadlines = node.storeStatus().deadlineService();
         DeadlineStatus status = deadlines == null ? DeadlineStatus.NONE : deadlines.status();
         out.gauge(
                 "deadlines_pending",

@@ -9,6 +9,7 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.consumers.groups.GroupManager;
 import io.sierra.consumers.streamgroups.GroupStatus;
@@ -85,8 +86,9 @@ final class MetricsEndpoint {
         PartitionGroupMetrics.addTo(families, groups, node);
         FeedConsumerMetrics.addTo(families, status.pollers(), node, groups.clock().nanoTime());
         StreamGroupMetrics.addTo(families, workers.get());
-        ClusterStatus cluster = node.clusterStatus();
-        if (cluster != null) {
+        Cluster member = node.cluster();
+        if (member != null) {
+            ClusterStatus cluster = member.status();
             ClusterMetrics.addTo(families, cluster, node.availability().quorums());
             ClusterMetrics.addCopy(families, ReplicaCopyStatus.of(node, cluster));
         }

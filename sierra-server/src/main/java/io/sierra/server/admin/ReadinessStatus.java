@@ -1,6 +1,7 @@
 package io.sierra.server.admin;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.partition.FencingReason;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.NodeStatus;
@@ -25,7 +26,7 @@ record ReadinessStatus(String reason) {
         if (!hang.isEmpty()) {
             return new ReadinessStatus(hang);
         }
-        FencingReason fence = node.fence();
+        FencingReason fence = node.availability().fencingReason();
         if (fence != null) {
             return new ReadinessStatus(fence.reason());
         }
@@ -40,22 +41,23 @@ record ReadinessStatus(String reason) {
             return new ReadinessStatus(
                     "only %d of %d partitions are readable".formatted(readable, partitions));
         }
-        List<NodeStatus.BucketStatus> buckets = node.status().buckets();
+        List<NodeStatus.BucketStatus> buckets = node.storeStatus().summary().buckets();
         long failed = buckets.stream().filter(bucket -> bucket.state().equals("failed")).count();
         if (2 * failed > buckets.size()) {
             return new ReadinessStatus(
                     "%d of %d buckets have failed and reject writes; see the server log"
                             .formatted(failed, buckets.size()));
         }
-        ClusterStatus cluster = node.clusterStatus();
-        if (cluster == null) {
+        Cluster member = node.cluster();
+        if (member == null) {
             return new ReadinessStatus("");
         }
+        ClusterStatus cluster = member.status();
         if (!cluster.waitsFor().isEmpty()) {
             return new ReadinessStatus("the cluster is waiting for nodes " + cluster.waitsFor());
         }
-        if (!node.stall().isEmpty()) {
-            return new ReadinessStatus(node.stall());
+        if (!node.availability().stallReason().isEmpty()) {
+            return new ReadinessStatus(node.availability().stallReason());
         }
         int known = cluster.partitions().size();
         int led = known - new ClusterHealth(cluster).withoutLeader().size();

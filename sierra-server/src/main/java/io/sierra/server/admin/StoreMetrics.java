@@ -41,12 +41,13 @@ final class StoreMetrics {
                         .classicUpperBounds(LatencyHistogramBuckets.upperBounds())
                         .withoutExemplars()
                         .build();
-        node.onSync(nanos -> durations.observe(LatencyHistogramBuckets.seconds(nanos)));
+        node.storeStatus()
+                .onSync(nanos -> durations.observe(LatencyHistogramBuckets.seconds(nanos)));
         return durations;
     }
 
     static void addTo(MetricFamilyBuilder out, Node node, CommittedEventCounter events) {
-        NodeStatus status = node.status();
+        NodeStatus status = node.storeStatus().summary();
         events.count()
                 .ifPresent(count ->
                         out.counter(
@@ -61,16 +62,16 @@ final class StoreMetrics {
                 "state",
                 partitions(node));
         buckets(out, status);
-        backPressure(out, node.backPressure());
+        backPressure(out, node.storeStatus().backPressureCounts());
         disk(out, status);
         indexes(out, status);
-        scrub(out, node.scrubStatus());
-        healing(out, node.healingStatus());
+        scrub(out, node.storeStatus().scrubStatus());
+        healing(out, node.storeStatus().healingStatus());
         backup(out, status);
         erasures(out, node);
-        compression(out, node.compressionStatus());
-        archive(out, node.archiveStatus());
-        SegmentAges ages = node.ages();
+        compression(out, node.storeStatus().compressionStatus());
+        archive(out, node.storeStatus().archiveStatus());
+        SegmentAges ages = node.storeStatus().segmentAges();
         out.gauge(
                 "retention_clock_in_doubt",
                 "1 while DAYS retention policies are paused until an operator confirms the clock,"
@@ -164,7 +165,7 @@ final class StoreMetrics {
     }
 
     private static void erasures(MetricFamilyBuilder out, Node node) {
-        EraseStatus status = node.eraseStatus();
+        EraseStatus status = node.storeStatus().eraseStatus();
         long ageMillis =
                 status.waiting() == 0
                         ? 0
@@ -186,7 +187,7 @@ final class StoreMetrics {
         out.gauge(
                 "erase_delay_seconds",
                 "Configured delay between an erasure and its compaction (erase.delay_ms).",
-                node.eraseDelayMillis() / 1e3);
+                node.storeStatus().eraseDelayMillis() / 1e3);
     }
 
     private static Map<String, Integer> partitions(Node node) {
@@ -196,7 +197,7 @@ final class StoreMetrics {
         states.put("failed", 0);
         states.put("unreachable", 0);
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
-            states.merge(stateOf(node.localFailureOf(id)), 1, Integer::sum);
+            states.merge(stateOf(node.storeStatus().localFailureOf(id)), 1, Integer::sum);
         }
         return states;
     }

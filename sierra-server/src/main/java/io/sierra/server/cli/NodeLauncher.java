@@ -5,6 +5,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.config.CloneOptions;
 import io.sierra.cluster.config.ClusterOptions;
 import io.sierra.cluster.membership.Handshake;
+import io.sierra.cluster.node.ClusterNode;
 import io.sierra.cluster.scrub.ScrubOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessControlOptions;
@@ -194,7 +195,7 @@ final class NodeLauncher implements ServerLauncher {
 
         @Override
         public void onRestartNeeded(Runnable restart) {
-            node.onOtherLayout(this::canAdopt, restart);
+            node.onLayoutMismatch(this::canAdopt, restart);
             node.onCloneComplete(restart);
         }
 
@@ -221,7 +222,10 @@ final class NodeLauncher implements ServerLauncher {
             if (admin != null) {
                 admin.close(); // first, because it uses the node and the server
             }
-            node.transferLeadership();
+            ClusterNode cluster = node.cluster();
+            if (cluster != null) {
+                cluster.transferLeadership();
+            }
             // Order matters: accepted commands are answered first, then made durable.
             server.close();
             node.close();

@@ -107,7 +107,7 @@ public final class CommandDispatcher implements RequestHandler {
 
     /** Returns the guard for the polls and subscriptions that the client starts now. */
     public StalenessGuard stalenessGuard() {
-        return node().seesLatest() || session().readsLocally()
+        return node().cluster() == null || session().readsLocally()
                 ? StalenessGuard.NONE
                 : subscriptions().clusterGuard();
     }

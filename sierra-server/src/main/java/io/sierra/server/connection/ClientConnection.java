@@ -11,6 +11,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.transport.PerThreadMessageBatch;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -323,7 +324,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Returns the text to send for an error, which names the fence if this node is fenced. */
     public String explained(String error) {
-        return frontEnd.node().fence() == null ? error : ErrorReplies.onFencedNode(error);
+        return frontEnd.node().availability().fencingReason() == null
+                ? error
+                : ErrorReplies.onFencedNode(error);
     }
 
     /** Returns true if the current command is part of a transaction whose events are committed. */
@@ -352,7 +355,8 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     int leaderElsewhere(int partitionId) {
-        return frontEnd.node().leaderElsewhere(partitionId);
+        Cluster cluster = frontEnd.node().cluster();
+        return cluster == null ? -1 : cluster.remoteLeaderOf(partitionId);
     }
 
     Node node() {

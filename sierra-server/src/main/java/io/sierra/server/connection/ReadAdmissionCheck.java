@@ -14,7 +14,8 @@ final class ReadAdmissionCheck {
         boolean isSinglePartition = partitionId != ClientReadRequest.ANY_PARTITION;
         Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
         if (failure == null
-                && (request.isOfOneInstant() || (!isSinglePartition && node.fence() != null))) {
+                && (request.isOfOneInstant()
+                        || (!isSinglePartition && node.availability().fencingReason() != null))) {
             return KnownPartitionEndsCheck.unknown(node)
                     .mapToObj(Failure.PartitionUnreachable::new)
                     .findFirst()

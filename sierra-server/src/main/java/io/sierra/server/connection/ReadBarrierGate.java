@@ -73,7 +73,7 @@ final class ReadBarrierGate {
 
     /** Returns true if a read of this connection needs a barrier. */
     boolean guards(ClientReadRequest request) {
-        return !node.seesLatest()
+        return node.cluster() != null
                 && switch (request.consistency()) {
                     case CURRENT -> true;
                     case OF_CONNECTION -> !connection.session().readsLocally();
@@ -207,6 +207,6 @@ final class ReadBarrierGate {
     }
 
     private ReadBarriers barriers() {
-        return Objects.requireNonNull(node.readBarriers());
+        return Objects.requireNonNull(node.cluster()).readBarriers();
     }
 }

@@ -113,7 +113,7 @@ final class AgeRetentionTask {
         dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
         expiredRanges
                 .keySet()
-                .removeIf(task -> !byDays.contains(task.rule) || !node.leads(task.partitionId));
+                .removeIf(task -> !byDays.contains(task.rule) || !node.isLeader(task.partitionId));
         if (byDays.isEmpty()) {
             ages.watch().pause();
             return false;
@@ -128,7 +128,7 @@ final class AgeRetentionTask {
             for (int id = 0; id < node.partitioning().partitionCount(); id++) {
                 PolicyPartition task = new PolicyPartition(rule, id);
                 if (now >= dueMillis.getOrDefault(task, now)
-                        && node.leads(id)
+                        && node.isLeader(id)
                         && node.failureOf(id) == null
                         && tombstoneWriter.hasCapacity(id)) {
                     var _ = failures.attempt(() -> applyPolicy(rules, task, now));
@@ -141,7 +141,9 @@ final class AgeRetentionTask {
     private boolean applyPolicy(PolicySet rules, PolicyPartition task, long nowMillis)
             throws IOException, RetentionException {
         pause.orStop();
-        long end = node.agedEnd(task.partitionId, Duration.ofDays(task.rule.count()));
+        long end =
+                node.storeStatus()
+                        .endSequenceOlderThan(task.partitionId, Duration.ofDays(task.rule.count()));
         if (end == 0) {
             dueMillis.put(task, nowMillis + CHECK_MILLIS);
         } else if (task.rule.isPrefix()

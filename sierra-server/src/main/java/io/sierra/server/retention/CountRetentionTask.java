@@ -107,7 +107,7 @@ final class CountRetentionTask {
 
     private void followLeaderships() {
         for (int id = 0; id < nextSequence.length; id++) {
-            if (!node.leads(id) || node.failureOf(id) != null) {
+            if (!node.isLeader(id) || node.failureOf(id) != null) {
                 nextSequence[id] = NOT_LED;
                 backfillPending.clear(id);
                 backfilling.clear(id);

@@ -83,7 +83,7 @@ final class DeadlineRecordCleaner {
             throws IOException, RetentionException {
         long[] ends =
                 StreamListCursor.watermarks(
-                        node, id -> node.leads(id) && node.failureOf(id) == null);
+                        node, id -> node.isLeader(id) && node.failureOf(id) == null);
         Map<Integer, FinishedDeadlineScanner> partitions = new TreeMap<>();
         RejectionReasonRetention reasons = new RejectionReasonRetention(node);
         StreamListCursor pages = new StreamListCursor(node, Deadline.PREFIX, id -> ends[id] > 0);
@@ -116,7 +116,7 @@ final class DeadlineRecordCleaner {
             throws IOException, RetentionException {
         List<DeadlineTombstonePlanner.Planned> plan = finished.plan(MAX_TOMBSTONES);
         for (DeadlineTombstonePlanner.Planned next : plan) {
-            if (node.hasTooManyTombstones(partitionId)) {
+            if (node.storeStatus().hasTooManyTombstones(partitionId)) {
                 return false;
             }
             NewEvent tombstone =

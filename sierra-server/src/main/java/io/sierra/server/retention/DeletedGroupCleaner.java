@@ -120,7 +120,7 @@ final class DeletedGroupCleaner {
             Arrays.fill(examinedMillis, NEVER);
         }
         for (int id = 0; id < examinedMillis.length; id++) {
-            partitions.set(id, node.leads(id) && node.failureOf(id) == null);
+            partitions.set(id, node.isLeader(id) && node.failureOf(id) == null);
         }
         passMillis = clock.millis() - OVERLAP_MILLIS;
         passTrims = mayTrim();

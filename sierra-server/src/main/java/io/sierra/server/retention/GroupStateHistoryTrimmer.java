@@ -82,7 +82,7 @@ final class GroupStateHistoryTrimmer {
     }
 
     private boolean canTrim(int partitionId) {
-        return node.leads(partitionId)
+        return node.isLeader(partitionId)
                 && node.failureOf(partitionId) == null
                 && tombstoneWriter.hasCapacity(partitionId);
     }

@@ -1,6 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.consumers.streamgroups.StreamGroupManager;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -121,7 +122,7 @@ public final class RetentionManager implements AutoCloseable {
                 newTask("sierra-retention-days", options.pause(), this::stepDays, () -> false);
         this.deadlineCleaner =
                 new DeadlineRecordCleaner(node, options.pause(), timeTask::throttle, clock);
-        SegmentAges ages = node.ages();
+        SegmentAges ages = node.storeStatus().segmentAges();
         this.timeRetention =
                 ages == null
                         ? null
@@ -150,7 +151,10 @@ public final class RetentionManager implements AutoCloseable {
 
     /** Starts the background tasks. Call at most once. */
     public void start() {
-        node.onShow(this::onShow);
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            cluster.onVisibilityRequest(this::onVisibilityRequest);
+        }
         mainTask.start();
         timeTask.start();
     }
@@ -196,12 +200,15 @@ public final class RetentionManager implements AutoCloseable {
             throws IOException, RetentionException {
         policyStore.change(eventName, state -> state.with(change.apply(state.rules())), user);
         int partitionId = policyStore.partitionId();
-        node.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
-        onShow(partitionId);
+        Cluster cluster = node.cluster();
+        if (cluster != null) {
+            cluster.awaitVisibleOnAllNodes(partitionId, node.reader().watermark(partitionId));
+        }
+        onVisibilityRequest(partitionId);
     }
 
     /** Applies a policy change on this node before the change is acknowledged. */
-    private void onShow(int partitionId) {
+    private void onVisibilityRequest(int partitionId) {
         if (partitionId == policyStore.partitionId() && hasFeature()) {
             try {
                 var _ = policyStore.refresh();
@@ -313,12 +320,12 @@ public final class RetentionManager implements AutoCloseable {
     /** Confirms that this node's clock is correct; see {@link ClockJumpDetector#confirm}. */
     public void confirmTime(long operatorMillis, boolean wasWrong)
             throws IOException, RetentionException {
-        SegmentAges ages = node.ages();
+        SegmentAges ages = node.storeStatus().segmentAges();
         try {
             if (ages != null) {
                 ages.watch().confirm(operatorMillis, wasWrong);
             }
-            DeadlineService deadlines = node.deadlines();
+            DeadlineService deadlines = node.storeStatus().deadlineService();
             if (deadlines != null) {
                 deadlines.confirmClock();
             }

@@ -56,7 +56,7 @@ final class TombstoneWriter {
 
     /** Returns true unless the partition's bucket has too many pending tombstones. */
     boolean hasCapacity(int partitionId) {
-        return !node.hasTooManyTombstones(partitionId);
+        return !node.storeStatus().hasTooManyTombstones(partitionId);
     }
 
     /**

@@ -182,7 +182,7 @@ final class AccessControlTest {
                 receiver.found(
                         node.reader().watermark(partition),
                         answers.get() ? null : new Failure.NoLeader(partition)));
-        node.userList =
+        node.join().userListTracker =
                 new UserListTracker(
                         0,
                         () -> Set.of(0, 1, 2),

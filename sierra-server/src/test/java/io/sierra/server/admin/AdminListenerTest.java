@@ -148,7 +148,7 @@ final class AdminListenerTest {
     void metrics_countClientActivity() throws IOException {
         ClusterStatusFixture cluster = new ClusterStatusFixture();
         cluster.lags = List.of(7L, 0L, 0L);
-        node.backPressure().increment(BackPressureCounts.Cause.TOMBSTONES);
+        node.storeStatus().backPressureCounts().increment(BackPressureCounts.Cause.TOMBSTONES);
         node.join(cluster.status());
         try (RespClient client = new RespClient(server.localAddress())) {
             client.call("PING");

@@ -245,9 +245,9 @@ final class MaintenanceStatusTest {
         }
         RealCluster.await(
                 "a segment is compressed",
-                () -> node.compressionStatus().compressedSegments() == 1);
+                () -> node.storeStatus().compressionStatus().compressedSegments() == 1);
 
-        CompressionStatus status = node.compressionStatus();
+        CompressionStatus status = node.storeStatus().compressionStatus();
         assertThat(status.logicalBytes()).isGreaterThan(10 * status.storedBytes());
         assertThat(metrics())
                 .contains("compression_stored_bytes " + (double) status.storedBytes())

@@ -197,7 +197,9 @@ final class PlantedSecretTest {
         plant();
         repairTheFirstSegment();
         node.maintenance().startCompression(SegmentCodec.ZSTD);
-        await("a segment is compressed", () -> node.compressionStatus().compressedSegments() > 0);
+        await(
+                "a segment is compressed",
+                () -> node.storeStatus().compressionStatus().compressedSegments() > 0);
         plant(); // a restart has emptied the memory
         reject();
         run(PASSING);

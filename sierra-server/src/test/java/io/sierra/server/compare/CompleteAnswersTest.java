@@ -199,7 +199,7 @@ final class CompleteAnswersTest {
             IntStream.range(0, 3).forEach(cluster::stop);
             declareLost(cluster.data(0));
             cluster.start(0);
-            assertThat(cluster.node(0).fence()).isNotNull();
+            assertThat(cluster.node(0).availability().fencingReason()).isNotNull();
             // Only the commands that read no partition may succeed.
             expected.keySet().removeIf(line -> !line.matches("ACL USERS|P?SUBSCRIBE .*"));
             check(cluster, 1, "fenced");

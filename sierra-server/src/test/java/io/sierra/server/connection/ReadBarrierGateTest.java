@@ -7,10 +7,12 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.consistency.ReadBarriers;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.SierraServer;
+import io.sierra.server.testing.FakeCluster;
 import io.sierra.server.testing.FakeReadBarriers;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -70,11 +72,11 @@ final class ReadBarrierGateTest {
 
     /** Returns the standalone node with the read barriers of a cluster node. */
     private Node asFollower() {
+        Cluster cluster = new FakeCluster(barriers);
         InvocationHandler handler =
                 (_, method, arguments) ->
                         switch (method.getName()) {
-                            case "seesLatest" -> false;
-                            case "readBarriers" -> barriers;
+                            case "cluster" -> cluster;
                             default -> method.invoke(node, arguments);
                         };
         return (Node)

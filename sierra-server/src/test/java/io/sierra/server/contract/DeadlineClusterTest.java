@@ -98,7 +98,7 @@ class DeadlineClusterTest {
         return IntStream.range(0, ORDERS)
                 .filter(i ->
                         cluster.node(0)
-                                .leads(
+                                .isLeader(
                                         cluster.node(0)
                                                 .partitioning()
                                                 .partitionOf(

@@ -579,7 +579,7 @@ class DeadlineTest {
     }
 
     private DeadlineStatus status() {
-        return Objects.requireNonNull(server.node().deadlines()).status();
+        return Objects.requireNonNull(server.node().storeStatus().deadlineService()).status();
     }
 
     /** Lets time pass. The monotonic clock goes first, so that no reader sees a jump ahead. */

@@ -84,7 +84,9 @@ class ExpiredEventReadTest {
             append(client, "reborn", 5, 7);
         }
         if (stage != Stage.HIDDEN) {
-            RealCluster.await("the files follow", () -> server.node().eraseStatus().waiting() == 0);
+            RealCluster.await(
+                    "the files follow",
+                    () -> server.node().storeStatus().eraseStatus().waiting() == 0);
         }
         if (stage == Stage.RESTARTED) {
             server.close();

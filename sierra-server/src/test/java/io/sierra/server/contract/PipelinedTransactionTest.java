@@ -264,7 +264,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
     }
 
     private int appendsInMailboxes() {
-        return server.node.status().buckets().stream()
+        return server.node.storeStatus().summary().buckets().stream()
                 .mapToInt(NodeStatus.BucketStatus::queued)
                 .sum();
     }

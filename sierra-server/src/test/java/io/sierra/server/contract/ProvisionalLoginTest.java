@@ -8,6 +8,7 @@ import io.sierra.cluster.health.UserListTracker;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.id.SystemStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.FakeNode;
@@ -18,29 +19,40 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the clients that a node without logins admits before it has confirmed its users. */
 final class ProvisionalLoginTest {
     private static final String OK = "+OK\r\n";
+    private static final Duration BOUND = Duration.ofSeconds(10);
 
     private final FakeNode node = new FakeNode();
+    private final AtomicLong nanos = new AtomicLong();
     private final Set<Integer> heard = ConcurrentHashMap.newKeySet();
     private final UserListTracker tracker =
             new UserListTracker(
-                    0,
-                    () -> Set.of(0, 1, 2),
-                    heard::contains,
-                    () -> {},
-                    Duration.ofSeconds(10),
-                    () -> 0);
+                    0, () -> Set.of(0, 1, 2), heard::contains, () -> {}, BOUND, nanos::get);
     private final SierraServer server;
 
-    ProvisionalLoginTest() throws IOException {
-        node.userList = tracker;
+    /** Whether read barriers on the partition of the users get no answer. */
+    private volatile boolean isUsersLeaderSilent;
+
+    ProvisionalLoginTest() throws Exception {
+        node.join().userListTracker = tracker;
+        int usersPartition =
+                node.partitioning().partitionOf(SystemStreams.USERS.defaultPartitionKey());
+        node.follow((receiver, id) -> {
+            if (id != usersPartition || !isUsersLeaderSilent) {
+                receiver.found(node.reader().watermark(id), null);
+            }
+        });
         TestServer.Settings settings = new TestServer.Settings();
         server = TestServer.startOn(node, settings.toOptions(), settings.access, /* tls= */ null);
+        RealCluster.await("the first barrier has confirmed the users", tracker::isConfirmed);
+        isUsersLeaderSilent = true;
+        nanos.set(BOUND.toNanos());
     }
 
     @AfterEach
@@ -68,6 +80,7 @@ final class ProvisionalLoginTest {
     }
 
     private void confirmUsers() {
+        isUsersLeaderSilent = false;
         tracker.onHeartbeat(1, tracker.ownVersion(), /* ageNanos= */ 0);
         tracker.onTick();
     }

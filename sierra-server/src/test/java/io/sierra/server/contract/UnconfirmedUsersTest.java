@@ -174,7 +174,7 @@ final class UnconfirmedUsersTest {
     private static int holderOfUsers(RealCluster cluster) throws InterruptedException {
         Node node = cluster.node(0);
         Supplier<List<ClusterStatus.Partition>> partitions =
-                () -> Objects.requireNonNull(node.clusterStatus()).partitions();
+                () -> Objects.requireNonNull(node.cluster()).status().partitions();
         RealCluster.await(
                 "no partition moves",
                 () -> partitions.get().stream().allMatch(p -> p.voters().equals(p.wanted())));

@@ -34,7 +34,7 @@ class XaddXreadClusterTest {
                         cluster.node(0)
                                 .partitioning()
                                 .partitionOf(StreamId.of("客户").defaultPartitionKey());
-                leader = Math.max(0, cluster.node(0).leaderElsewhere(partition));
+                leader = Math.max(0, cluster.node(0).cluster().remoteLeaderOf(partition));
             }
             for (int node = 0; node < NODES; node++) {
                 addAndRead(cluster, node, (node + 1) % NODES, node + 1);

@@ -63,7 +63,7 @@ final class BitRotTest {
 
     @Test
     void flippedBit_isDetectedAndReported() throws IOException {
-        while (node.status().buckets().getFirst().segments() < 3) {
+        while (node.storeStatus().summary().buckets().getFirst().segments() < 3) {
             append(client, "healthy");
             append(client, "rotten");
         }
@@ -72,7 +72,7 @@ final class BitRotTest {
                 .startScrub(
                         new ScrubOptions(
                                 Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
-        while (node.scrubStatus().passes() == 0) {
+        while (node.storeStatus().scrubStatus().passes() == 0) {
             PollingSupport.pause();
         }
 
@@ -135,7 +135,7 @@ final class BitRotTest {
     /** The background scrub is slowed down, so that it does not find the corruption first. */
     @Test
     void flippedBitDetectedByARead_takesThePartitionOffline() throws IOException {
-        while (node.status().buckets().getFirst().segments() < 3) {
+        while (node.storeStatus().summary().buckets().getFirst().segments() < 3) {
             append(client, "rotten");
         }
         node.maintenance()
@@ -156,17 +156,17 @@ final class BitRotTest {
 
     @Test
     void flippedBitInAnIndex_isDetectedByAMergeAndReported() throws IOException {
-        while (node.status().buckets().getFirst().segments() < 3) {
+        while (node.storeStatus().summary().buckets().getFirst().segments() < 3) {
             append(client, "healthy");
         }
-        while (node.status().indexes().pendingSeals() > 0) {
+        while (node.storeStatus().summary().indexes().pendingSeals() > 0) {
             PollingSupport.pause();
         }
         assertThat(client.info("persistence"))
                 .contains("index_pending_seals:0", "index_files:2", "index_rebuilds:0");
         flip(directory.resolve("buckets/00000/segments/0000000000/index.eidx"), 70);
 
-        while (node.status().indexes().rebuilds() == 0) {
+        while (node.storeStatus().summary().indexes().rebuilds() == 0) {
             append(client, "healthy"); // until there are enough segments for a merge
         }
 

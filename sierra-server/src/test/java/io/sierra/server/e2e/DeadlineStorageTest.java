@@ -230,7 +230,7 @@ final class DeadlineStorageTest {
     }
 
     private DeadlineStatus status() {
-        return Objects.requireNonNull(node.deadlines()).status();
+        return Objects.requireNonNull(node.storeStatus().deadlineService()).status();
     }
 
     private void passAnHour() {

@@ -63,7 +63,8 @@ final class IndexRebuildAvailabilityTest {
     void startWithoutTheIndexesOfOneBucket() throws IOException {
         start();
         try (RespClient client = connect()) {
-            while (node.status().buckets().stream().anyMatch(bucket -> bucket.segments() < 4)) {
+            while (node.storeStatus().summary().buckets().stream()
+                    .anyMatch(bucket -> bucket.segments() < 4)) {
                 fill(client, SERVED);
                 fill(client, LOADED);
                 events++;

@@ -81,7 +81,7 @@ final class CommittedEventCounterTest {
             }
             cluster.start(0);
             CommittedEventCounter counter = new CommittedEventCounter(cluster.node(0));
-            assertThat(cluster.node(0).status().events()).isLessThan(EVENTS);
+            assertThat(cluster.node(0).storeStatus().summary().events()).isLessThan(EVENTS);
             assertThat(counter.count()).isEmpty();
 
             cluster.start(1);

@@ -331,8 +331,12 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
 
     /** The total omits the removal of records, so this also asks about a stream with the prefix. */
     private boolean areRecordsCompacted() {
-        return server.node().eraseStatus().waiting() == 0
+        return server.node().storeStatus().eraseStatus().waiting() == 0
                 && EraseStatus.NOTHING.equals(
-                        server.node().erasures(StreamId.of("$deadline-any")).getFirst().status());
+                        server.node()
+                                .storeStatus()
+                                .eraseStatusByNode(StreamId.of("$deadline-any"))
+                                .getFirst()
+                                .status());
     }
 }

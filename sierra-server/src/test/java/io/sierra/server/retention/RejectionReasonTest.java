@@ -66,7 +66,9 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
 
     private List<String> reasonsInFiles(String... streams) throws Exception {
         clock.shift(Duration.ofHours(2));
-        await("the files are compacted", () -> server.node().eraseStatus().waiting() == 0);
+        await(
+                "the files are compacted",
+                () -> server.node().storeStatus().eraseStatus().waiting() == 0);
         stop();
         List<String> found = new ArrayList<>();
         try (Stream<Path> files = Files.walk(directory)) {

@@ -37,7 +37,8 @@ class RetentionClusterTest {
 
     private static int leaderOf(String stream) {
         Node node = cluster.node(0);
-        return Objects.requireNonNull(node.clusterStatus())
+        return Objects.requireNonNull(node.cluster())
+                .status()
                 .partitions()
                 .get(RetentionTestClient.partitionOf(stream, node))
                 .leader();
@@ -139,7 +140,11 @@ class RetentionClusterTest {
                             RetentionTestClient.ages(cluster.node(leader))
                                     .agedEnd(partition, Duration.ofDays(2)))
                     .isGreaterThanOrEqualTo(end);
-            assertThat(cluster.node(leader).agedEnd(partition, Duration.ofDays(2))).isZero();
+            assertThat(
+                            cluster.node(leader)
+                                    .storeStatus()
+                                    .endSequenceOlderThan(partition, Duration.ofDays(2)))
+                    .isZero();
             assertThat(calls.first("t-1")).isZero();
 
             var _ = RetentionTestClient.ages(cluster.node(next)).look();

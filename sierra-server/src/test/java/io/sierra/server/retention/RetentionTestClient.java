@@ -145,11 +145,11 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
     }
 
     static int segments(int bucket, Node node) {
-        return node.status().buckets().get(bucket).segments();
+        return node.storeStatus().summary().buckets().get(bucket).segments();
     }
 
     static SegmentAges ages(Node node) {
-        return Objects.requireNonNull(node.ages());
+        return Objects.requireNonNull(node.storeStatus().segmentAges());
     }
 
     @Override

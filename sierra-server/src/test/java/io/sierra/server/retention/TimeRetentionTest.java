@@ -31,7 +31,8 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
 
     private long agedEnd(int days) throws IOException {
         return server.node()
-                .agedEnd(
+                .storeStatus()
+                .endSequenceOlderThan(
                         RetentionTestClient.partitionOf("t-1", server.node()),
                         Duration.ofDays(days));
     }

@@ -177,9 +177,9 @@ public final class RealCluster implements AutoCloseable {
         for (int i = 0; i < running.length; i++) {
             LocalNode node = get(i).node();
             try {
-                await("each partition has its copies", () -> isComplete(node.clusterStatus()));
+                await("each partition has its copies", () -> isComplete(node.cluster().status()));
             } catch (AssertionError e) {
-                throw new AssertionError("node " + i + ": " + node.clusterStatus(), e);
+                throw new AssertionError("node " + i + ": " + node.cluster().status(), e);
             }
         }
     }

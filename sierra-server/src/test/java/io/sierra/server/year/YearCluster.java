@@ -124,7 +124,7 @@ final class YearCluster implements AutoCloseable {
     }
 
     private boolean isServing(Running each) {
-        ClusterStatus status = each.node.clusterStatus();
+        ClusterStatus status = each.node.cluster().status();
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition ->
@@ -161,7 +161,7 @@ final class YearCluster implements AutoCloseable {
 
     /** Makes the bucket threads notice a step of the clock without their usual delay. */
     void wake() {
-        running.forEach(each -> each.node.runDueWork());
+        running.forEach(each -> each.node.cluster().runDueWork());
     }
 
     /** Waits until retention has written the tombstones that are due. */
@@ -177,7 +177,7 @@ final class YearCluster implements AutoCloseable {
                 "all nodes have the same events",
                 () ->
                         running.stream()
-                                        .map(each -> each.node.status().watermarks())
+                                        .map(each -> each.node.storeStatus().summary().watermarks())
                                         .distinct()
                                         .count()
                                 == 1);

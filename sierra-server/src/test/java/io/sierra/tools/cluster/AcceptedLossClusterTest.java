@@ -126,7 +126,7 @@ final class AcceptedLossClusterTest {
     /** Waits until all partitions have a leader and have grown. */
     private static void awaitVoters(OperatedCluster cluster) throws Exception {
         OperatedCluster.poll(
-                () -> Objects.requireNonNull(cluster.nodes.node(0).clusterStatus()).partitions(),
+                () -> Objects.requireNonNull(cluster.nodes.node(0).cluster()).status().partitions(),
                 partitions ->
                         partitions.stream()
                                 .allMatch(it -> it.leader() >= 0 && it.voters().size() == NODES));

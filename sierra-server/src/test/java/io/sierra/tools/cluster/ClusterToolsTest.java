@@ -325,7 +325,9 @@ final class ClusterToolsTest {
             awaitStatus(cluster.address(1), "");
 
             cluster.start(0);
-            RealCluster.await("node 0 is fenced", () -> cluster.node(0).fence() != null);
+            RealCluster.await(
+                    "node 0 is fenced",
+                    () -> cluster.node(0).availability().fencingReason() != null);
             for (int node = 0; node < 2; node++) {
                 awaitStatus(
                         cluster.address(node), /* exitCode= */ 1, "with an empty data directory");

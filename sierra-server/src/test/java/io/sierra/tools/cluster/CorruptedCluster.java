@@ -93,7 +93,8 @@ final class CorruptedCluster implements AutoCloseable {
     }
 
     List<Integer> votersOf(int partitionId) {
-        return Objects.requireNonNull(operated.nodes.node(0).clusterStatus())
+        return Objects.requireNonNull(operated.nodes.node(0).cluster())
+                .status()
                 .partitions()
                 .get(partitionId)
                 .voters();

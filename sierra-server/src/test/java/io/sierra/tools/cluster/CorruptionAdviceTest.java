@@ -86,7 +86,8 @@ final class CorruptionAdviceTest {
             long expected = i;
             cluster.flip(1, 0, i);
             OperatedCluster.poll(
-                    operated.nodes.node(1)::healingStatus, it -> it.healedSegments() == expected);
+                    operated.nodes.node(1).storeStatus()::healingStatus,
+                    it -> it.healedSegments() == expected);
         }
         cluster.flip(1, 0, 4);
         operated.awaitStatus(0, 0, "the disk is probably failing");
@@ -94,7 +95,8 @@ final class CorruptionAdviceTest {
         if (losesQuorum) {
             operated.stop(2);
             OperatedCluster.poll(
-                    operated.nodes.node(1)::healingStatus, it -> it.problems().isEmpty());
+                    operated.nodes.node(1).storeStatus()::healingStatus,
+                    it -> it.problems().isEmpty());
             cluster.append(1, 0);
             cluster.start(2);
         }

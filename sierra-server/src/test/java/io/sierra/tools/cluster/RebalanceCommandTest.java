@@ -58,7 +58,8 @@ final class RebalanceCommandTest {
             RealCluster.await(
                     "node 0 notices the stop",
                     () ->
-                            !Objects.requireNonNull(cluster.node(0).clusterStatus())
+                            !Objects.requireNonNull(cluster.node(0).cluster())
+                                    .status()
                                     .nodes()
                                     .get(3)
                                     .isUp());
@@ -72,7 +73,7 @@ final class RebalanceCommandTest {
 
             await(cluster, "status --watch", 0, CELLS);
             await(cluster, "rebalance --cells --dry-run", 0, "dry run: 0 replicas would move");
-            assertThat(Objects.requireNonNull(cluster.node(0).clusterStatus()).partitions())
+            assertThat(Objects.requireNonNull(cluster.node(0).cluster()).status().partitions())
                     .extracting(partition -> partition.wanted().stream().sorted().toList())
                     .containsOnly(List.of(0, 1), List.of(2, 3));
             for (int node = 0; node < 4; node++) {

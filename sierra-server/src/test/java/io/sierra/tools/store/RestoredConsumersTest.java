@@ -339,7 +339,9 @@ final class RestoredConsumersTest {
             cluster.store = STORE;
             cluster.startAll();
             RealCluster.awaitValue(
-                    "the copy", () -> cluster.node(1).status().buckets().getFirst().segments(), 2);
+                    "the copy",
+                    () -> cluster.node(1).storeStatus().summary().buckets().getFirst().segments(),
+                    2);
             FrameScanner.Frame jump = corruptFirstJump("node1");
             Duration never = Duration.ofDays(1);
             for (int node = 0; node < 3; node++) {
@@ -356,7 +358,7 @@ final class RestoredConsumersTest {
                         "the healed jump", () -> isHealedAfterARead(client, jump), true);
                 RealCluster.awaitValue(
                         "the healed segments",
-                        () -> cluster.node(1).healingStatus().healedSegments() > 0,
+                        () -> cluster.node(1).storeStatus().healingStatus().healedSegments() > 0,
                         true);
                 checkRestored(client);
             }

@@ -72,7 +72,7 @@ final class ScrubOfOpenSegmentTest {
                 .startScrub(
                         new ScrubOptions(
                                 Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
-        while (node.scrubStatus().passes() == 0) {
+        while (node.storeStatus().scrubStatus().passes() == 0) {
             PollingSupport.pause();
         }
     }
@@ -132,7 +132,7 @@ final class ScrubOfOpenSegmentTest {
             assertThat(server.node().failureOf(PARTITION)).isNull();
             assertThat(server.node().reader().watermark(PARTITION)).isGreaterThanOrEqualTo(EVENTS);
             scrub(server.node());
-            assertThat(server.node().scrubStatus().findings()).isZero();
+            assertThat(server.node().storeStatus().scrubStatus().findings()).isZero();
         }
     }
 
@@ -144,7 +144,8 @@ final class ScrubOfOpenSegmentTest {
 
             scrub(server.node());
 
-            assertThat(server.node().scrubStatus().lastFinding()).contains("is missing");
+            assertThat(server.node().storeStatus().scrubStatus().lastFinding())
+                    .contains("is missing");
             Command.Append append = new Command.Append(KEY, NewEvent.of("order", "Changed", ""));
             assertThat(BlockingAppend.to(server.node(), append))
                     .isInstanceOf(AppendResult.Refused.class);

@@ -2,20 +2,21 @@ package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.cluster.Node;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.status.ClusterStatus;
-import io.sierra.cluster.status.NodeStatus;
+import io.sierra.cluster.status.StoreStatus;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.testing.AbstractMemoryNode;
+import io.sierra.server.testing.FakeCluster;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Replaces storage and replication. Appends take time, compete, and become visible late. */
-final class SimulatedNode implements Node {
+final class SimulatedNode extends AbstractMemoryNode {
     private final SharedLog log;
     private final int maxLatencyMillis;
     private final Supplier<ClusterStatus> cluster;
@@ -103,12 +104,13 @@ final class SimulatedNode implements Node {
     }
 
     @Override
-    public ClusterStatus clusterStatus() {
-        return cluster.get();
+    public @Nullable FakeCluster cluster() {
+        ClusterStatus status = cluster.get();
+        return status == null ? null : FakeCluster.of(status);
     }
 
     @Override
-    public NodeStatus status() {
+    public StoreStatus storeStatus() {
         throw new UnsupportedOperationException("groups do not read the status of the store");
     }
 

@@ -16,7 +16,6 @@ import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.StreamTrimOperation;
 import java.io.IOException;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the tombstone that erases the versions {@code first} to {@code last}, inclusive. */
@@ -111,7 +110,7 @@ record EraseTombstoneFactory(EventDeletionRequest request, long first, long last
         return first
                         == node.reader().streamVersion(request.streamId(), request.key(), watermark)
                                 + 1
-                && HistoryIdFile.LOSS.of(Path.of(node.status().directory())).isPresent();
+                && HistoryIdFile.LOSS.of(node.storeStatus().dataDirectory()).isPresent();
     }
 
     private boolean existsIn(Node node, int partitionId, long watermark) throws IOException {

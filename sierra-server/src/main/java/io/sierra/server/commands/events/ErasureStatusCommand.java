@@ -37,13 +37,14 @@ final class ErasureStatusCommand implements ServerCommand.NonTransactional {
         if (streamId != null && limits != null && !limits.mayAppendTo(streamId)) {
             client.access().requireReadable(streamId);
         }
-        if (client.node().fence() != null) {
+        if (client.node().availability().fencingReason() != null) {
             throw new RefusedException(new Failure.NoLeader(0)); // the reply names the fence
         }
         boolean seesAll = client.access().seesEveryStream();
         client.async()
                 .beginBlocking(() -> {
-                    List<NodeErasureStatus> nodes = client.node().erasures(streamId);
+                    List<NodeErasureStatus> nodes =
+                            client.node().storeStatus().eraseStatusByNode(streamId);
                     OptionalInt snapshots =
                             streamId == null
                                     ? OptionalInt.empty()

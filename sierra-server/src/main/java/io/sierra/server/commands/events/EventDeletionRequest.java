@@ -4,6 +4,7 @@ import static io.sierra.storage.read.EventFieldCopier.tombstoneOf;
 
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
@@ -67,7 +68,10 @@ public record EventDeletionRequest(
 
         /** Blocks until the readers on all reachable nodes see the tombstone. */
         void awaitVisibleOnAllNodes(Node node) {
-            node.awaitVisibleOnAllNodes(partitionId, partitionSequence + 1);
+            Cluster cluster = node.cluster();
+            if (cluster != null) {
+                cluster.awaitVisibleOnAllNodes(partitionId, partitionSequence + 1);
+            }
         }
     }
 

@@ -51,7 +51,7 @@ final class GetCommand implements ServerCommand {
         @Override
         public int[] partitionsToAwait(Node node) {
             int named = node.partitioning().partitionNamedBy(eventId);
-            return node.knowsLeaderOf(named) ? new int[] {named} : new int[0];
+            return node.availability().knowsLeaderOf(named) ? new int[] {named} : new int[0];
         }
 
         @Override

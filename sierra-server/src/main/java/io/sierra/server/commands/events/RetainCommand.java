@@ -152,8 +152,7 @@ final class RetainCommand implements ServerCommand.NonTransactional {
             boolean hasDays =
                     reports.stream()
                             .anyMatch(report -> report.rule().keep() == RetentionPolicy.Keep.DAYS);
-            String warning =
-                    hasDays ? ClockJumpWarning.ofAll(node.clockJumps(), node.index()) : null;
+            String warning = hasDays ? ClockJumpWarning.ofAll(node) : null;
             return () ->
                     RetentionPolicyReplies.writeList(reports, visibility, warning, client.reply());
         };

@@ -109,7 +109,7 @@ record SnapshotEraser(Node node, String user, @Nullable User limits, StreamErasu
 
     /** Returns true if a backup may have snapshots that this node has never seen or has lost. */
     private boolean mayHaveLostSnapshots() throws IOException {
-        Path directory = Path.of(node.status().directory());
+        Path directory = node.storeStatus().dataDirectory();
         return SnapshotStreamNaming.baseOf(erasure.streamId()) == null
                 && (HistoryIdFile.HISTORY.of(directory).isPresent()
                         || HistoryIdFile.LOSS.of(directory).isPresent());

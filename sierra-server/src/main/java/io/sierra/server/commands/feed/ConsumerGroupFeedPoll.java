@@ -186,7 +186,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         int[] led =
                 readable.stream()
                         .mapToInt(id -> id)
-                        .filter(id -> areAvailable || node.knowsLeaderOf(id))
+                        .filter(id -> areAvailable || node.availability().knowsLeaderOf(id))
                         .toArray();
         boolean isCurrent = barrier.hasPassed(led);
         long[] cut = consistentCut(reader);

@@ -108,7 +108,7 @@ final class FeedPoll extends AbstractFeedPoll {
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
             problem = isLocal ? node.failureOf(id) : subscriptions.problemOf(id);
-            if (problem == null && !isLocal && !node.knowsLeaderOf(id)) {
+            if (problem == null && !isLocal && !node.availability().knowsLeaderOf(id)) {
                 problem = new Failure.NoLeader(id); // its last commits may be unknown here
             }
         }
@@ -121,7 +121,7 @@ final class FeedPoll extends AbstractFeedPoll {
         // Only the barrier reveals the latest events of other nodes, which may come first in the
         // page, or erase events that were read ahead.
         if (!isCurrent
-                && !node.hasAllPartitions()
+                && !node.availability().hasAllPartitions()
                 && barrier.holdsBack(partitionIds, /* hasEvents= */ false, resume)) {
             return Outcome.RETRY_SOON;
         }

@@ -6,7 +6,6 @@ import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.meta.BackupKind;
 import io.sierra.storage.meta.BackupTimestampFiles;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +82,7 @@ final class BackupMonitoringSubcommands {
 
     private static Runnable apply(CommandDispatcher client, Update update) {
         try {
-            update.applyTo(new BackupTimestampFiles(Path.of(client.node().status().directory())));
+            update.applyTo(new BackupTimestampFiles(client.node().storeStatus().dataDirectory()));
             return client::replyOk;
         } catch (IOException e) {
             String problem = "ERR cannot record the time of the backup: " + e.getMessage();

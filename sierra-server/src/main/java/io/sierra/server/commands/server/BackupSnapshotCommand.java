@@ -248,18 +248,15 @@ final class BackupSnapshotCommand extends EventLoopCommand {
     /** Takes the snapshot, which involves other nodes. */
     private static Runnable takeSnapshot(CommandDispatcher client, boolean skipsUnavailable)
             throws IOException {
-        Path directory = Path.of(client.node().status().directory());
+        Path directory = client.node().storeStatus().dataDirectory();
         RestoreStatusFields restore =
                 skipsUnavailable
                         ? RestoreStatusFields.of(client.node(), directory)
                         : RestoreStatusFields.NONE;
-        ConsistentSnapshot snapshot =
-                skipsUnavailable
-                        ? client.node().snapshotOfAvailable()
-                        : client.node().consistentSnapshot();
+        ConsistentSnapshot snapshot = client.node().takeCut(skipsUnavailable);
         Map<String, UUID> ids = new TreeMap<>();
         // A restored cluster has a new store id, on which all nodes agree.
-        if (client.node().clusterStatus() == null) {
+        if (client.node().cluster() == null) {
             HistoryIdFile.HISTORY.of(directory).ifPresent(id -> ids.put("history", id));
         }
         if (skipsUnavailable) {

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
@@ -104,8 +104,8 @@ final class HelloCommand extends EventLoopCommand {
         ClientSession session = client.session();
         session.onHello();
         RespWriter out = client.reply();
-        int node = client.node().index();
-        out.mapHeader(node < 0 ? 9 : 12);
+        Cluster cluster = client.node().cluster();
+        out.mapHeader(cluster == null ? 9 : 12);
         out.bulk("server");
         out.bulk("sierradb");
         out.bulk("version");
@@ -124,9 +124,9 @@ final class HelloCommand extends EventLoopCommand {
         out.bulk(client.frontEnd().options().peerId());
         out.bulk("num_partitions");
         out.integer(client.node().partitioning().partitionCount());
-        if (node >= 0) {
+        if (cluster != null) {
             out.bulk("node");
-            out.integer(node);
+            out.integer(cluster.nodeIndex());
             out.bulk("cluster_id");
             out.bulk(clusterIdOf(client.node()));
             out.bulk("reads");
@@ -136,9 +136,9 @@ final class HelloCommand extends EventLoopCommand {
 
     /** Returns the id of the cluster that the node serves; empty if it is fenced or has none. */
     static String clusterIdOf(Node node) {
-        TopologyAdmin cluster = node.topology();
-        return cluster == null || node.fence() != null
+        Cluster cluster = node.cluster();
+        return cluster == null || node.availability().fencingReason() != null
                 ? ""
-                : Objects.toString(cluster.clusterId(), "");
+                : Objects.toString(cluster.topology().clusterId(), "");
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.Node;
-import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.protocol.id.NodeProof;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
@@ -23,12 +23,12 @@ final class IdentifyCommand extends EventLoopCommand {
                     "ERR the challenge must have 1 to " + MAX_CHALLENGE_BYTES + " bytes");
         }
         Node node = client.node();
-        TopologyAdmin cluster = node.topology();
+        Cluster cluster = node.cluster();
         String clusterId = HelloCommand.clusterIdOf(node);
         if (cluster == null || clusterId.isEmpty()) {
             throw new RefusedException("ERR this server is not an active member of a cluster");
         }
-        client.reply()
-                .bulk(NodeProof.of(clusterId, node.index(), cluster.startedAtMillis(), challenge));
+        long startMillis = cluster.topology().startedAtMillis();
+        client.reply().bulk(NodeProof.of(clusterId, cluster.nodeIndex(), startMillis, challenge));
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.cluster.node.Cluster;
 import io.sierra.cluster.partition.ElectionTerms;
 import io.sierra.cluster.status.QuorumRecoveryOutcome;
 import io.sierra.cluster.status.QuorumRecoveryRequest;
@@ -37,17 +38,23 @@ final class PartitionRecoveryCommand extends EventLoopCommand {
             }
             lost.add(Integer.parseInt(node));
         }
+        Cluster cluster = client.node().cluster();
+        if (cluster == null) {
+            throw new RefusedException("ERR this node is not part of a cluster");
+        }
         client.async()
                 .beginBlocking(() ->
                         recover(
+                                cluster,
                                 new QuorumRecoveryRequest(
                                         lost, isDryRun, client.commands().groups()::onLoss),
                                 client));
     }
 
-    private static Runnable recover(QuorumRecoveryRequest request, CommandDispatcher client) {
+    private static Runnable recover(
+            Cluster cluster, QuorumRecoveryRequest request, CommandDispatcher client) {
         try {
-            List<QuorumRecoveryOutcome> outcomes = client.node().recoverPartitions(request);
+            List<QuorumRecoveryOutcome> outcomes = cluster.recoverPartitions(request);
             if (!request.isDryRun()) {
                 client.commands().groups().awaitRewinds(REWIND_TIMEOUT);
             }

@@ -1,6 +1,8 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.cluster.membership.Topology;
 import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventLoopCommand;
 import io.sierra.server.info.ClusterInfoSection;
@@ -9,7 +11,6 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
@@ -62,13 +63,17 @@ final class ResizeCommand extends EventLoopCommand {
     /** Persists or plans the change, which blocks. */
     private static Runnable run(Change change, boolean isDryRun, CommandDispatcher client) {
         try {
+            Cluster cluster = client.node().cluster();
+            if (cluster == null) {
+                throw notACluster(change, isDryRun);
+            }
             if (isDryRun) {
-                return describe(plan(change, adminOf(client)), client);
+                return describe(plan(change, cluster.topology()), cluster, client);
             }
             switch (change) {
-                case Change.Resize(int nodeCount) -> client.node().resize(nodeCount);
-                case Change.Removal(int node) -> adminOf(client).remove(node);
-                case Change.Cells _ -> adminOf(client).moveIntoCells();
+                case Change.Resize(int nodeCount) -> cluster.resize(nodeCount);
+                case Change.Removal(int node) -> cluster.topology().remove(node);
+                case Change.Cells _ -> cluster.topology().moveIntoCells();
             }
             return client::replyOk;
         } catch (IllegalArgumentException e) {
@@ -86,21 +91,21 @@ final class ResizeCommand extends EventLoopCommand {
         };
     }
 
-    private static TopologyAdmin adminOf(CommandDispatcher client) {
-        TopologyAdmin admin = client.node().topology();
-        if (admin == null) {
-            throw new IllegalArgumentException("this node is not part of a cluster");
+    private static IllegalArgumentException notACluster(Change change, boolean isDryRun) {
+        if (isDryRun || !(change instanceof Change.Resize(int nodeCount))) {
+            return new IllegalArgumentException("this node is not part of a cluster");
         }
-        return admin;
+        Topology.checkNodeCount(nodeCount);
+        return new IllegalArgumentException(
+                "this is a single-node server: to form a cluster, restart it with --node-index 0"
+                    + " --node-count "
+                        + nodeCount);
     }
 
-    private static Runnable describe(TopologyAdmin.Plan plan, CommandDispatcher client)
-            throws IOException {
+    private static Runnable describe(
+            TopologyAdmin.Plan plan, Cluster cluster, CommandDispatcher client) throws IOException {
         ReplicaMoveEstimate moves =
-                ReplicaMoveEstimate.of(
-                        plan,
-                        Objects.requireNonNull(client.node().clusterStatus()),
-                        client.node().reader());
+                ReplicaMoveEstimate.of(plan, cluster.status(), client.node().reader());
         String nodes =
                 plan.step().zones().entrySet().stream()
                         .map(node ->

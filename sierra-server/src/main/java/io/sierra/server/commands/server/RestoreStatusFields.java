@@ -2,7 +2,7 @@ package io.sierra.server.commands.server;
 
 import io.sierra.backup.RestoreDrillBackupDetector;
 import io.sierra.cluster.Node;
-import io.sierra.cluster.membership.TopologyAdmin;
+import io.sierra.cluster.node.Cluster;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.archive.RestoreDrillArchiveGuard;
 import io.sierra.storage.meta.RestoreOrigin;
@@ -31,10 +31,10 @@ record RestoreStatusFields(
 
     /** Reads the marks of a node. Blocks. */
     static RestoreStatusFields of(Node node, Path directory) throws IOException {
-        TopologyAdmin cluster = node.topology();
+        Cluster cluster = node.cluster();
         return new RestoreStatusFields(
                 RestoreDrillArchiveGuard.isMarked(directory)
-                        || (cluster != null && cluster.hasDrillPeer()),
+                        || (cluster != null && cluster.topology().hasDrillPeer()),
                 RestoreDrillBackupDetector.restoreTimeOf(directory),
                 SkippedErasuresMarkerFile.isIn(directory),
                 Optional.ofNullable(node.restoreState().origin()).map(RestoreOrigin::chain));

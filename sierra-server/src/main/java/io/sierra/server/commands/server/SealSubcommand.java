@@ -6,7 +6,6 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.storage.meta.HistoryIdFile;
 import io.sierra.storage.meta.StoreMetadata;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,11 +48,12 @@ final class SealSubcommand {
     /** Returns the id by which a continuous backup knows this store. */
     private static UUID historyOf(Node node) throws IOException {
         Optional<UUID> ofRestore =
-                node.clusterStatus() == null
-                        ? HistoryIdFile.HISTORY.of(Path.of(node.status().directory()))
+                node.cluster() == null
+                        ? HistoryIdFile.HISTORY.of(node.storeStatus().dataDirectory())
                         : Optional.empty();
         return ofRestore.isPresent()
                 ? ofRestore.get()
-                : StoreMetadata.storeIdOfEvents(node.snapshotOfAvailable().storeId());
+                : StoreMetadata.storeIdOfEvents(
+                        node.takeCut(/* skipsUnavailable= */ true).storeId());
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.cluster.node.Cluster;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.ServerCommand;
@@ -33,6 +34,8 @@ final class WaitCommand implements ServerCommand {
             throw new RefusedException("ERR timeout is out of range");
         }
         boolean isUncertain = client.connection().hasUncertainAppends();
-        client.reply().integer(isUncertain ? 0 : client.node().guaranteedReplicas() - 1);
+        Cluster cluster = client.node().cluster();
+        client.reply()
+                .integer(isUncertain || cluster == null ? 0 : cluster.guaranteedReplicaCount() - 1);
     }
 }

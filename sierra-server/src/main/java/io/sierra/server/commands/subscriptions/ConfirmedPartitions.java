@@ -31,7 +31,7 @@ final class ConfirmedPartitions {
         }
         Map<Integer, CompletableFuture<@Nullable Failure>> barriers = new HashMap<>();
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
-            if (node.knowsLeaderOf(id)) {
+            if (node.availability().knowsLeaderOf(id)) {
                 barriers.put(
                         id,
                         guard.readBarrier(new int[] {id})

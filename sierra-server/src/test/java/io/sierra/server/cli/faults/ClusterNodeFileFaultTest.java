@@ -103,7 +103,8 @@ final class ClusterNodeFileFaultTest {
                 RealCluster.await(
                         "the node has all events", () -> node.reader().watermark(partition) >= end);
             }
-            RealCluster.await("compaction has ended", () -> node.eraseStatus().waiting() == 0);
+            RealCluster.await(
+                    "compaction has ended", () -> node.storeStatus().eraseStatus().waiting() == 0);
         }
     }
 

@@ -71,8 +71,10 @@ final class FeatureWorkload {
     /** Waits for compaction and compression, and then moves the sealed segments. */
     static void moveToColdStorage(LocalNode node, Path data, Path cold) throws Exception {
         node.maintenance().startCompression(SegmentCodec.ZSTD);
-        await("compaction has ended", () -> node.eraseStatus().waiting() == 0);
-        await("compression has ended", () -> node.compressionStatus().pendingSegments() == 0);
+        await("compaction has ended", () -> node.storeStatus().eraseStatus().waiting() == 0);
+        await(
+                "compression has ended",
+                () -> node.storeStatus().compressionStatus().pendingSegments() == 0);
         node.maintenance().startArchive(coldStorage(cold), Duration.ZERO);
         for (String segment : FIRST_COLD_SEGMENTS) {
             await(segment + " is cold", () -> Files.isSymbolicLink(data.resolve(segment)));

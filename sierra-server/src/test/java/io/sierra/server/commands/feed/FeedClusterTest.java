@@ -205,7 +205,7 @@ final class FeedClusterTest {
     /** Waits until each of three nodes leads its share of the eight partitions. */
     private static ClusterStatus awaitEvenSpread(RealCluster cluster) throws InterruptedException {
         while (true) {
-            ClusterStatus status = Objects.requireNonNull(cluster.node(0).clusterStatus());
+            ClusterStatus status = Objects.requireNonNull(cluster.node(0).cluster()).status();
             int[] led = new int[3];
             status.partitions().stream()
                     .filter(each -> each.leader() >= 0 && each.voters().size() == 1)

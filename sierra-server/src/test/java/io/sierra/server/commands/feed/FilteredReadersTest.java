@@ -94,7 +94,7 @@ final class FilteredReadersTest {
             RealCluster.await(
                     "an even spread",
                     () ->
-                            IntStream.range(0, PARTITIONS).filter(cluster.node(1)::leads).count()
+                            IntStream.range(0, PARTITIONS).filter(cluster.node(1)::isLeader).count()
                                     == PARTITIONS / 2);
             try (FeedClient client = new FeedClient(cluster.connect(0))) {
                 checkReaders(client, fill(client, cluster.node(0).reader()));
