@@ -15,10 +15,13 @@ import org.apache.commons.compress.compressors.xz.XZCompressorOutputStream;
 /**
  * The layout of an archive. It has a directory for a single server and one for a cluster. Each
  * holds the data directories of the nodes, the backups, the files of clients and {@link Expected}.
+ * A third directory holds a cluster that was restored from the backup of the single server, and
+ * that shares its clients and expectations.
  */
 final class ArchiveFiles {
     static final String STANDALONE = "standalone";
     static final String CLUSTER = "cluster";
+    static final String RESTORED_CLUSTER = "restored-cluster";
 
     static final String BACKUP = "backup";
     static final String CONTINUOUS_BACKUP = "continuous-backup";

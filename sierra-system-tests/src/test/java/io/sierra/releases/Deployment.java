@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 final class Deployment {
     static final int PARTITIONS = 4;
     static final int CLUSTER_NODES = 3;
+    static final int NODES_OF_TWO_CELLS = 6;
 
     private static final String HOST = "127.0.0.1";
 

@@ -28,10 +28,23 @@ final class JsonConnection implements AutoCloseable {
     private final RespConnection connection;
 
     JsonConnection(InetSocketAddress server) throws Exception {
+        this(server, new Object[] {"HELLO", "3"});
+    }
+
+    JsonConnection(InetSocketAddress server, String user, String password) throws Exception {
+        this(server, new Object[] {"HELLO", "3", "AUTH", user, password});
+    }
+
+    private JsonConnection(InetSocketAddress server, Object[] hello) throws Exception {
         Socket socket = new Socket(server.getAddress(), server.getPort());
         socket.setSoTimeout(TIMEOUT_SECONDS * 1000);
         connection = new RespConnection(socket, /* secured= */ socket);
-        call("HELLO", "3");
+        try {
+            call(hello);
+        } catch (IOException e) {
+            connection.close();
+            throw e;
+        }
     }
 
     /** Returns the reply to a command. Retries temporary errors, and throws on other errors. */

@@ -15,7 +15,8 @@ enum Release {
     V0_7_0("a6881184"),
     V0_8_0("07b8c5e79"),
     V0_9_0("caefe3fcf"),
-    V0_10_0("1c20d61ed");
+    V0_10_0("1c20d61ed"),
+    V0_11_0("579efa297");
 
     /** A kind of stored data, and the first release that wrote it. */
     enum Feature {
@@ -34,7 +35,10 @@ enum Release {
         CONTINUOUS_BACKUPS(V0_5_0),
         REJECTIONS(V0_6_0),
         CONNECTOR(V0_8_0),
-        PYTHON_READ_MODELS(V0_9_0);
+        PYTHON_READ_MODELS(V0_9_0),
+
+        /** Sequence jumps, held deadlines, cells and a remembered login. */
+        RESTORED_CLUSTERS(V0_11_0);
 
         private final Release since;
 

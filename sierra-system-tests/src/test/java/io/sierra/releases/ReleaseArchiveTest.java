@@ -30,6 +30,11 @@ class ReleaseArchiveTest {
                 .filter(release -> release.has(Feature.CONTINUOUS_BACKUPS));
     }
 
+    static Stream<Release> withRestoredClusters() {
+        return Stream.of(Release.values())
+                .filter(release -> release.has(Feature.RESTORED_CLUSTERS));
+    }
+
     @Test
     @IntegrationTest
     void storeOfLatestReleaseContinues() throws Exception {
@@ -76,6 +81,40 @@ class ReleaseArchiveTest {
         check(release, part, restore(part.resolve(ArchiveFiles.BACKUP)));
     }
 
+    @SystemTest
+    @ParameterizedTest
+    @MethodSource("withRestoredClusters")
+    void restoredClusterContinues(Release release) throws Exception {
+        Path part = unpack(release, ArchiveFiles.RESTORED_CLUSTER);
+        Deployment deployment = new Deployment(part, Deployment.NODES_OF_TWO_CELLS);
+        run(
+                deployment,
+                () -> {
+                    RestoredClusterChecks checks = new RestoredClusterChecks(deployment);
+                    checks.checkLoginAndRemoveIt();
+                    checks.checkCells();
+                    checks.checkHeldDeadlines();
+                    checks.checkSequenceJumps();
+                    checkRunning(release, directory.resolve(ArchiveFiles.STANDALONE), deployment);
+                });
+    }
+
+    @SystemTest
+    @ParameterizedTest
+    @MethodSource("withRestoredClusters")
+    void backupOfRestoredClusterRestores(Release release) throws Exception {
+        Path part = unpack(release, ArchiveFiles.RESTORED_CLUSTER);
+        Deployment deployment = restore(part.resolve(ArchiveFiles.BACKUP));
+        run(
+                deployment,
+                () -> {
+                    RestoredClusterChecks checks = new RestoredClusterChecks(deployment);
+                    checks.checkLoginAndRemoveIt();
+                    checks.checkSequenceJumps();
+                    checkRunning(release, directory.resolve(ArchiveFiles.STANDALONE), deployment);
+                });
+    }
+
     private Path unpack(Release release, String part) throws IOException {
         ArchiveFiles.unpack(release.archive(), directory);
         return directory.resolve(part);
@@ -90,6 +129,15 @@ class ReleaseArchiveTest {
     }
 
     private void check(Release release, Path part, Deployment deployment) throws Exception {
+        run(deployment, () -> checkRunning(release, part, deployment));
+    }
+
+    private interface Checks {
+        void run() throws Exception;
+    }
+
+    /** Runs the nodes during the checks, and verifies their files before and after. */
+    private void run(Deployment deployment, Checks checks) throws Exception {
         verify(deployment);
         List<InProcessCommand> nodes = new ArrayList<>();
         try {
@@ -98,7 +146,7 @@ class ReleaseArchiveTest {
                 nodes.add(InProcessCommand.launch(deployment.configure(node, file, List.of())));
             }
             nodes.forEach(InProcessCommand::requireReady);
-            checkRunning(release, part, deployment);
+            checks.run();
         } finally {
             ConcurrentCloser.closeAll(nodes.stream(), InProcessCommand::close);
         }

@@ -15,13 +15,15 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Writes the archive of the release that {@code -Dsierra.release} names, such as {@code V0_10_0}.
+ * Writes the archive of the release that {@code -Dsierra.release} names, such as {@code V0_11_0}.
  * It runs only if {@code -Dtest} selects it.
  *
  * <p>The release runs twice. In the first run, all background work finishes and the consumers read
  * all orders. The second run adds unread orders and work that stays pending, and makes the backups.
  */
 class ReleaseArchiveWriter {
+    private static final String PASSWORD = "default-secret";
+
     private final Release release = Release.valueOf(System.getProperty("sierra.release"));
     private final List<ServerProcess> nodes = new ArrayList<>();
 
@@ -35,6 +37,9 @@ class ReleaseArchiveWriter {
         write(binaries, content.resolve(ArchiveFiles.STANDALONE), 1);
         if (release.has(Feature.CLUSTERS)) {
             write(binaries, content.resolve(ArchiveFiles.CLUSTER), Deployment.CLUSTER_NODES);
+        }
+        if (release.has(Feature.RESTORED_CLUSTERS)) {
+            writeRestoredCluster(binaries, content);
         }
         ArchiveFiles.pack(content, release.archive());
     }
@@ -86,6 +91,34 @@ class ReleaseArchiveWriter {
                     .write(directory);
         }
         stop();
+    }
+
+    /** Restores the single server's backup as a cluster with two cells and a password. */
+    private void writeRestoredCluster(ReleaseBinaries binaries, Path content) throws Exception {
+        Path directory = content.resolve(ArchiveFiles.RESTORED_CLUSTER);
+        Path source = content.resolve(ArchiveFiles.STANDALONE).resolve(ArchiveFiles.BACKUP);
+        Deployment deployment = new Deployment(directory, Deployment.NODES_OF_TWO_CELLS);
+        String address = deployment.hostAndPort(0);
+        binaries.run("restore", source.toString(), "--dir", deployment.data(0).toString());
+
+        List<String> settings = layoutSettings();
+        settings.add("access.password = '%s'".formatted(PASSWORD));
+        binaries.setPassword(PASSWORD);
+        launch(binaries, deployment, settings);
+        try (JsonConnection server =
+                new JsonConnection(deployment.address(0), "default", PASSWORD)) {
+            RestoredClusterChecks.createAdministrator(server);
+        }
+        awaitPartitionMoves(binaries, address);
+        binaries.run("cluster", "rebalance", "--address", address, "--cells");
+        awaitPartitionMoves(binaries, address);
+        backUp(binaries, deployment, directory.resolve(ArchiveFiles.BACKUP).toString());
+        stop();
+    }
+
+    private static void awaitPartitionMoves(ReleaseBinaries binaries, String address)
+            throws Exception {
+        binaries.run("cluster", "status", "--address", address, "--watch");
     }
 
     private List<String> firstRunSettings() {
@@ -151,15 +184,20 @@ class ReleaseArchiveWriter {
 
     private void start(ReleaseBinaries binaries, Deployment deployment, List<String> settings)
             throws Exception {
+        launch(binaries, deployment, settings);
+        try (JsonConnection server = new JsonConnection(deployment.address(0))) {
+            Queries.events(server); // waits for a leader of each partition
+        }
+    }
+
+    private void launch(ReleaseBinaries binaries, Deployment deployment, List<String> settings)
+            throws Exception {
         for (int node = 0; node < deployment.nodeCount(); node++) {
             Path file = scratch.resolve("node-" + node + ".toml");
             nodes.add(binaries.launch(deployment.configure(node, file, settings)));
         }
         for (int node = 0; node < deployment.nodeCount(); node++) {
             nodes.get(node).requireReady();
-        }
-        try (JsonConnection server = new JsonConnection(deployment.address(0))) {
-            Queries.events(server); // waits for a leader of each partition
         }
     }
 

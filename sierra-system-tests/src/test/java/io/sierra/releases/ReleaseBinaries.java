@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 final class ReleaseBinaries {
     private final Path home;
     private final Path scratch;
+    private Map<String, String> environment = Map.of();
 
     /** Builds the release. The output of all processes goes to a file in {@code scratch}. */
     ReleaseBinaries(Release release, Path scratch) throws IOException, InterruptedException {
@@ -28,6 +29,11 @@ final class ReleaseBinaries {
 
     Path home() {
         return home;
+    }
+
+    /** Gives a password to all tools that start from now on. */
+    void setPassword(String password) {
+        environment = Map.of("REDISCLI_AUTH", password);
     }
 
     /** Starts {@code sierradb}. */
@@ -80,7 +86,7 @@ final class ReleaseBinaries {
         List<String> command = new ArrayList<>(List.of(ChildJvm.JAVA, ChildJvm.QUICK_START));
         command.addAll(options);
         command.addAll(arguments);
-        return ServerProcess.launch(command, Map.of(), scratch.resolve("output.log"));
+        return ServerProcess.launch(command, environment, scratch.resolve("output.log"));
     }
 
     private static void requireSuccess(ServerProcess process)
