@@ -17,15 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SystemTest
 class ModularApplicationTest {
-    /** The manual of 0.10.0 also names the last three modules. */
     private static final String MODULE_INFO =
             """
             module app {
                 requires sierra.cluster;
                 requires sierra.server;
-                requires sierra.server.common;
-                requires sierra.consumers;
-                requires sierra.tools;
             }
             """;
 

@@ -22,9 +22,6 @@ import javassist.Modifier;
 record DocumentedApi(Map<String, List<String>> members) {
     private static final Pattern SIERRA_TYPE = Pattern.compile("L(io/sierra/[^;]+);");
 
-    /** Marks the members that release 0.10.0 excludes from its API. */
-    private static final String INTERNAL = "io.sierra.protocol.internal.Internal";
-
     static DocumentedApi read(Path file) throws IOException {
         Map<String, List<String>> members = new LinkedHashMap<>();
         String type = "";
@@ -69,7 +66,6 @@ record DocumentedApi(Map<String, List<String>> members) {
         return (Modifier.isPublic(member.getModifiers())
                         || Modifier.isProtected(member.getModifiers()))
                 && !member.hasAnnotation(Deprecated.class)
-                && !member.hasAnnotation(INTERNAL)
                 && SIERRA_TYPE
                         .matcher(member.getSignature())
                         .results()

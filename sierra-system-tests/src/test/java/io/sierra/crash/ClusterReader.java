@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client that reads from a cluster under load, and occasionally switches nodes. It sends each
  * {@link LatestRead}, preferably just after an acknowledgement, when a node is most likely to lag.
- * It also scans the newest events, which must be monotonic on one connection in every release.
+ * It also scans the newest events, which must be monotonic on one connection.
  */
 final class ClusterReader {
     private static final int MAX_PAUSE_MILLIS = 30;
@@ -81,7 +81,7 @@ final class ClusterReader {
     }
 
     /**
-     * Sends a read, and records the reply unless the node's release allows it to be stale.
+     * Sends a read, and records the reply.
      *
      * @return false if the read has failed
      */
@@ -102,7 +102,7 @@ final class ClusterReader {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (latest.isEmpty() || (read.isPlain() && !client.hasCurrentReads())) {
+        if (latest.isEmpty()) {
             return true;
         }
         if (read.isAboutPartition()) {

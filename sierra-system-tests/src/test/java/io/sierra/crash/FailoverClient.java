@@ -69,11 +69,6 @@ final class FailoverClient implements AutoCloseable {
         return connections;
     }
 
-    /** Returns true if the client is connected to a node whose release has current reads. */
-    boolean hasCurrentReads() {
-        return connection != null && connection.hasCurrentReads();
-    }
-
     /** Returns the reply to a command, or null if none arrived and the outcome is unknown. */
     @Nullable RespValue call(Object... words) throws InterruptedException {
         RespValue[] answer = new RespValue[1];

@@ -26,7 +26,7 @@ enum LatestRead {
     ECOUNT,
     EREAD;
 
-    /** Returns false for the reads that ask the leader in every mode and release. */
+    /** Returns false for the reads that ask the leader in every mode. */
     boolean isPlain() {
         return this != ESVER && this != EPSEQ;
     }

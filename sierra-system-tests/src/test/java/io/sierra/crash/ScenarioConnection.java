@@ -22,7 +22,6 @@ final class ScenarioConnection implements AutoCloseable {
 
     private final RespConnection connection;
     private final Deque<ReplyHandler> handlers = new ArrayDeque<>();
-    private final boolean hasCurrentReads;
 
     ScenarioConnection(InetSocketAddress server) throws IOException {
         this(server, TIMEOUT_MILLIS);
@@ -36,16 +35,11 @@ final class ScenarioConnection implements AutoCloseable {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(timeoutMillis);
             connection = new RespConnection(socket, /* secured= */ socket);
-            hasCurrentReads = call("HELLO", "3").asDictionary().entries().containsKey("reads");
+            var _ = call("HELLO", "3").asDictionary();
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
         }
-    }
-
-    /** Returns true if the server is a cluster node of 0.11.0 or later. */
-    boolean hasCurrentReads() {
-        return hasCurrentReads;
     }
 
     /**

@@ -11,13 +11,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Attempts a rolling upgrade of three nodes from release 0.9.0, which has no protocol in common
+ * Attempts a rolling upgrade of three nodes from release 0.10.0, which has no protocol in common
  * with the current version. Both sides must report the upgrade step, the majority must keep
  * serving, and no event may be lost.
  */
 final class SkippedReleaseScenario {
-    private static final String RELEASE_0_9_0 = "caefe3fc";
-    private static final String STEP = "Upgrade that node to 0.10.0 first, or stop all nodes";
+    private static final String RELEASE_0_10_0 = "1c20d61ed";
+    private static final String STEP = "Upgrade that node to 0.11.0 first, or stop all nodes";
     private static final String OLD_STEP =
             "Upgrade the older node to an intermediate release first";
     private static final int NODES = 3;
@@ -29,7 +29,7 @@ final class SkippedReleaseScenario {
     private SkippedReleaseScenario() {}
 
     static void run(ScenarioContext run) throws IOException, InterruptedException {
-        Path release = ReleaseBuilder.build(run.home(), RELEASE_0_9_0);
+        Path release = ReleaseBuilder.build(run.home(), RELEASE_0_10_0);
         ScenarioServerLauncher.createCdsArchive(release);
         List<NodeLocation> places = NodeLocation.allocate(run.newDirectory("cluster"), run, NODES);
         try (ClusterUnderTest cluster = new ClusterUnderTest(run, StoreLayout.SMALL, places)) {

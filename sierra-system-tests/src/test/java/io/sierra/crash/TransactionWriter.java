@@ -19,8 +19,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A client that appends with {@code MULTI} and {@code EXEC}, and retries each transaction until it
- * is stored. Some transactions include an {@code ECHECK}, which a cluster with old nodes may
- * reject. A failing check must never be ignored, even by a leader that lacks the command.
+ * is stored. Some transactions include an {@code ECHECK}, which must never be ignored if it fails.
  */
 final class TransactionWriter implements ClusterUnderTest.LoadClient {
     private static final int MAX_EVENTS = 4;
@@ -133,11 +132,8 @@ final class TransactionWriter implements ClusterUnderTest.LoadClient {
         if (reply instanceof Failed(String message)) {
             lastRejection = message;
             String cause = new Failed(message.replace(ABORTED, "")).code();
-            boolean isOfCheck =
-                    check == StreamCheck.FAILS
-                            || (check == StreamCheck.HOLDS && !cause.equals("WRONGVER"));
             require(
-                    isOfCheck || ClusterWriter.TRANSIENT_ERRORS.contains(cause),
+                    check == StreamCheck.FAILS || ClusterWriter.TRANSIENT_ERRORS.contains(cause),
                     "%s: %s",
                     message,
                     attempt);

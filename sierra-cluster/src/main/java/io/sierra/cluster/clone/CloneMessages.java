@@ -126,10 +126,9 @@ public final class CloneMessages {
         };
     }
 
-    /** A donor with protocol 13 or older sends none. */
     private static Map<Integer, String> readChecksums(MessageReader in) {
         Map<Integer, String> checksums = new HashMap<>();
-        for (int left = in.hasMore() ? in.count() : 0; left > 0; left--) {
+        for (int left = in.count(); left > 0; left--) {
             checksums.put(in.smallNumber(), in.text());
         }
         return checksums;

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The term reports of all replicas of one node (rule B8). A message has the identifier of the
+ * The term reports of all replicas of one node (rule B7). A message has the identifier of the
  * terms, then the terms unless the receiver knows that identifier, and then the ends.
  *
  * @param termsId changes with the terms, and when the node restarts

@@ -53,9 +53,6 @@ public final class ReadIndexClient implements ReadBarriers {
 
     /** This node's view of the other nodes, and its means to reach them. Thread-safe. */
     public interface Peers extends PeerMessageSender {
-        /** Returns the newest protocol that a node has announced; 0 if it has announced none. */
-        int protocolOf(int node);
-
         /** Returns the nodes with replicas that this node hears, which may include itself. */
         List<Integer> heardNodes();
 
@@ -86,15 +83,7 @@ public final class ReadIndexClient implements ReadBarriers {
         this.numbers = new RequestNumbers(nonce);
         this.pending = new PendingReadBarriers(known.partitionCount(), numbers);
         this.reports = new TermReportExchange(table, peers, numbers, nanoClock, this::onReport);
-        this.rounds =
-                new LeaderRoundExchange(
-                        ownNode,
-                        known.partitionCount(),
-                        replicas,
-                        peers,
-                        numbers,
-                        nanoClock,
-                        this::onConfirmed);
+        this.rounds = new LeaderRoundExchange(known.partitionCount(), replicas, peers, numbers);
         this.wholeStore =
                 new StoreReadBarriers(
                         ownNode,
@@ -179,17 +168,8 @@ public final class ReadIndexClient implements ReadBarriers {
         if (nodes.isEmpty()) {
             confirm(partitionId, numbers.next());
         }
-        boolean needsRound = false;
         for (int node : nodes) {
-            int protocol = peers.protocolOf(node);
-            if (protocol >= TermReportExchange.FIRST_PROTOCOL) {
-                reports.want(node, partitionId);
-            } else {
-                needsRound |= protocol > 0;
-            }
-        }
-        if (needsRound && leader != ReplicaStateTable.NOBODY) {
-            rounds.ask(leader, partitionId);
+            reports.want(node, partitionId);
         }
     }
 
@@ -257,13 +237,9 @@ public final class ReadIndexClient implements ReadBarriers {
         }
         ReadIndex index = quorums[partitionId].confirm();
         if (index != null) {
-            onConfirmed(partitionId, index);
+            visibility.whenReadable(
+                    partitionId, index.end(), () -> pending.onReached(partitionId, index));
         }
-    }
-
-    private void onConfirmed(int partitionId, ReadIndex index) {
-        visibility.whenReadable(
-                partitionId, index.end(), () -> pending.onReached(partitionId, index));
     }
 
     // ---- Timeouts

@@ -25,7 +25,11 @@ final class RequestSlot {
 
     void onAnswered(long answeredNumber) {
         if (answeredNumber == number) {
-            number = NONE;
+            free();
         }
+    }
+
+    void free() {
+        number = NONE;
     }
 }

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes all partitions current in one round (rule B8), which asks every reachable node for its
+ * Makes all partitions current in one round (rule B7), which asks every reachable node for its
  * {@link NodeReport}. While the terms stay the same, only the partitions with new events need any
  * work. This is a shortcut that never fails a barrier: if a round is late or leaves a partition
  * unconfirmed, the barrier also starts for its individual partitions. Thread-safe; callbacks run
@@ -112,7 +112,6 @@ final class StoreReadBarriers {
 
     private void startRound() {
         List<Integer> nodes = peers.heardNodes().stream().filter(node -> node != ownNode).toList();
-        boolean canReport = !nodes.isEmpty() && nodes.stream().allMatch(this::sendsReports);
         List<Barrier> barriers;
         Map<Integer, byte[]> requests = new HashMap<>();
         synchronized (this) {
@@ -121,7 +120,7 @@ final class StoreReadBarriers {
             }
             barriers = List.copyOf(next);
             next.clear();
-            if (canReport && !isClosed) {
+            if (!nodes.isEmpty() && !isClosed) {
                 long number = numbers.next();
                 long now = nanoClock.getAsLong();
                 inFlight = new Round(number, now, barriers, new HashSet<>(nodes), new HashMap<>());
@@ -136,10 +135,6 @@ final class StoreReadBarriers {
 
     private void send(int node, byte[] message) {
         var _ = peers.send(node, message);
-    }
-
-    private boolean sendsReports(int node) {
-        return peers.protocolOf(node) >= TermReportExchange.FIRST_PROTOCOL;
     }
 
     private byte[] requestOf(long number, @Nullable NodeReport last) {

@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * report.
  */
 final class TermReportExchange {
-    /** The first node protocol with these messages. */
-    static final int FIRST_PROTOCOL = 14;
-
     private static final int EXPECTED_BYTES = 128;
 
     private final ReplicaStateTable table;
@@ -64,8 +61,8 @@ final class TermReportExchange {
 
     private void send(int node, Peer peer) {
         byte[] request = peer.takeRequest();
-        if (request != null) {
-            var _ = sender.send(node, request);
+        if (request != null && !sender.send(node, request)) {
+            peer.onDropped(); // so that a node is asked as soon as it connects
         }
     }
 
@@ -107,6 +104,10 @@ final class TermReportExchange {
 
         synchronized void onAnswered(long number) {
             slot.onAnswered(number);
+        }
+
+        synchronized void onDropped() {
+            slot.free();
         }
 
         synchronized byte @Nullable [] takeRequest() {

@@ -3,8 +3,6 @@ package io.sierra.cluster.health;
 import io.sierra.cluster.transport.MessageKinds;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The message that each node sends to every other node a few times per second. Big-endian:
@@ -15,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *      1    8 lag
  *      9    1 reach       1 if the sender reaches all leaders, otherwise 0
  *     10    1 health      0 unhealthy, 1 healthy, 2 overloaded
- *     11    8 users       absent before protocol 14
- *     19    2 length      of the next field; absent before protocol 14
+ *     11    8 users
+ *     19    2 length      of the next field
  *     21    n watched     a bitmap, with partition 0 in the lowest bit of its first byte
  *    -24   24 timestamps
  * </pre>
@@ -26,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lag committed entries that the sender lacks, or {@link ReplicationLagTracker#UNKNOWN}
  * @param usersVersion the sender's version of the user list; see {@link UserListTracker}
- * @param watched the partitions for which the sender's consumers wait; null before protocol 14
+ * @param watched the partitions for which the sender's consumers wait
  */
 public record Heartbeat(
         long lag,
         Reach reach,
         Health health,
         long usersVersion,
-        @Nullable BitSet watched,
+        BitSet watched,
         Timestamps timestamps) {
     private static final int TIMESTAMPS_BYTES = 3 * Long.BYTES;
     private static final int BYTES =
@@ -61,7 +59,7 @@ public record Heartbeat(
     public record Timestamps(long sentNanos, long echoedNanos, long clockMillis) {}
 
     public byte[] encode() {
-        byte[] bitmap = Objects.requireNonNull(watched).toByteArray();
+        byte[] bitmap = watched.toByteArray();
         return ByteBuffer.allocate(BYTES + bitmap.length)
                 .put(MessageKinds.HEARTBEAT)
                 .putLong(lag)
@@ -84,8 +82,8 @@ public record Heartbeat(
                 in.getLong(),
                 reachOf(in.get()),
                 healthOf(in.get()),
-                message.length < BYTES ? UserListTracker.UNTRACKED : in.getLong(),
-                message.length < BYTES ? null : readBitmap(in),
+                in.getLong(),
+                readBitmap(in),
                 timestamps);
     }
 

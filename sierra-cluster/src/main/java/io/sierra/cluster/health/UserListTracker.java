@@ -25,8 +25,8 @@ public final class UserListTracker {
     public static final long UNKNOWN = -1;
 
     /**
-     * The version of a node that has a users file, or runs protocol 13. Such a node agrees with
-     * every version, so that it locks no client out.
+     * The version of a node that has a users file. Such a node agrees with every version, so that
+     * it locks no client out.
      */
     public static final long UNTRACKED = -2;
 

@@ -27,7 +27,7 @@ final class RestoreMarkerPropagator {
     /** Exists once this node has known of a drill, so that a missing mark means a promotion. */
     private static final String WITNESS = "cluster.drill";
 
-    /** Always announced: a restore drill on 0.10.0 rejects an empty node without this name. */
+    /** Always announced, although no supported release reads it. */
     private static final String ADOPTS_MARKS = "restore-marks";
 
     /** Announced for any mark, including the local mark that release 0.8.0 has stored. */

@@ -4,8 +4,6 @@ import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.storage.meta.FormatFeatures;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a cluster places its replicas in cells. A new cluster does, and a cluster with cells
@@ -28,7 +26,7 @@ final class CellPolicy {
             return next.withCells(CellDivision.divide(next, current.effectiveCells()));
         }
         // A single cell is not recorded, so that a small cluster can still be downgraded.
-        if (next.cellCount() == 1 || outdatedNode() != null) {
+        if (next.cellCount() == 1) {
             return next;
         }
         if (isNewCluster()) {
@@ -56,20 +54,6 @@ final class CellPolicy {
                 && membership.knowledge().needed().contains(FormatFeatures.CELLS);
     }
 
-    /** Names a running member that would compute another placement; null if there is none. */
-    @Nullable String outdatedNode() {
-        for (int node : membership.known()) {
-            Handshake hello = Objects.requireNonNull(membership.helloOf(node));
-            if (membership.isUp(node)
-                    && membership.isMember(node)
-                    && !hello.knowledge().known().contains(FormatFeatures.CELLS)) {
-                return "node %d runs version %s, but cells need 0.11.0 or later on every node"
-                        .formatted(node, hello.version());
-            }
-        }
-        return null;
-    }
-
     /** Describes the cells of a step, or why it has none. */
     CellLayout layoutOf(Step step) {
         if (!step.effectiveCells().isEmpty()) {
@@ -79,11 +63,10 @@ final class CellPolicy {
             return new CellLayout(List.of(), ""); // a single replica cannot be scattered
         }
         String reason =
-                Optional.ofNullable(CellDivision.obstacleIn(step))
-                        .or(() -> Optional.ofNullable(outdatedNode()))
-                        .orElse(
-                                "the replicas stay scattered until you run `sierradb cluster"
-                                        + " rebalance --cells`");
+                Objects.requireNonNullElse(
+                        CellDivision.obstacleIn(step),
+                        "the replicas stay scattered until you run `sierradb cluster rebalance"
+                                + " --cells`");
         return new CellLayout(List.of(), reason);
     }
 }

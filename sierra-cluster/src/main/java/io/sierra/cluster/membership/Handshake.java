@@ -140,7 +140,7 @@ public record Handshake(
             out.writeUTF(String.join(SEPARATOR, knowledge.known));
             out.writeUTF(String.join(SEPARATOR, knowledge.needed));
             out.writeBoolean(room.isFull);
-            out.writeUTF(""); // the features that 0.10.0 would regard as only proposed
+            out.writeUTF(""); // an unused field
             out.writeUTF(tlsAddress);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // cannot happen with an in-memory stream
@@ -185,7 +185,7 @@ public record Handshake(
             Set<String> needed = hasFeatures ? names(in) : Set.of();
             boolean isFull = in.available() > 0 && in.readBoolean();
             if (in.available() > 0) {
-                in.readUTF(); // the proposed features, which are also among the needed ones
+                in.readUTF(); // the unused field
             }
             String tlsAddress = in.available() > 0 ? in.readUTF() : "";
             return new Handshake(

@@ -13,10 +13,10 @@ package io.sierra.cluster.membership;
  */
 public record ProtocolVersionRange(int newest, int oldest) {
     /** The range that this release supports. */
-    public static final ProtocolVersionRange OWN = new ProtocolVersionRange(14, 13);
+    public static final ProtocolVersionRange OWN = new ProtocolVersionRange(14, 14);
 
     /** The first release that supports the oldest version of {@link #OWN}. */
-    private static final String OLDEST_RELEASE = "0.10.0";
+    private static final String OLDEST_RELEASE = "0.11.0";
 
     /** Returns true if the two ranges have a version in common. */
     boolean fits(ProtocolVersionRange other) {

@@ -114,7 +114,7 @@ public record Topology(
                     .orElseThrow();
         }
 
-        /** The text breaks ties between topologies, so without cells it equals that of 0.10.0. */
+        /** The text breaks ties between topologies, so all releases must produce the same. */
         @Override
         public String toString() {
             return "Step[replicationFactor="

@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * <p>The topology only sets the targets of configuration changes, so a temporary disagreement can
  * cause needless moves but cannot lose data.
  *
- * <p>Release 0.10.0 would ignore cells, and compute another placement. A node therefore enables the
- * store feature {@value FormatFeatures#CELLS}, which makes that release reject the node and its
- * store, before it stores or announces a topology with cells.
+ * <p>A node enables the store feature {@value FormatFeatures#CELLS} before it stores or announces a
+ * topology with cells. A restored cluster thereby gets cells again, and releases without cells
+ * reject the store.
  */
 public final class TopologyAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyAgreement.class);

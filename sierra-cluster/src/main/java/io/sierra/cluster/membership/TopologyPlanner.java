@@ -123,11 +123,6 @@ public final class TopologyPlanner {
             return membership.topology();
         }
         String refusal = "cannot move the replicas into cells: ";
-        String outdated = cellPolicy.outdatedNode();
-        if (outdated != null) {
-            throw new IllegalArgumentException(
-                    refusal + outdated + ". Upgrade all nodes, and repeat the command");
-        }
         List<Integer> down =
                 current.zones().keySet().stream().filter(it -> !agreement.isLive(it)).toList();
         if (!down.isEmpty()) {

@@ -495,16 +495,6 @@ final class ClusterComponents {
         }
 
         @Override
-        public int protocolOf(int node) {
-            for (ClusterStatus.Member member : nodes().members()) {
-                if (member.index() == node) {
-                    return member.protocol();
-                }
-            }
-            return 0;
-        }
-
-        @Override
         public List<Integer> heardNodes() {
             return monitors.connectivity().heardNodes();
         }

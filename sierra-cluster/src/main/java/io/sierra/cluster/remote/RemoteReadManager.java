@@ -188,19 +188,9 @@ public final class RemoteReadManager implements AutoCloseable {
         return watched;
     }
 
-    /**
-     * Records the partitions that another node watches.
-     *
-     * @param partitionIds null if the node does not report them, and may therefore watch any
-     */
-    public void onWatched(int node, @Nullable BitSet partitionIds) {
-        metadata.onWatched(node, partitionIds == null ? allPartitionIds() : partitionIds);
-    }
-
-    private BitSet allPartitionIds() {
-        BitSet all = new BitSet();
-        all.set(0, partitioning.partitionCount());
-        return all;
+    /** Records the partitions that another node watches. */
+    public void onWatched(int node, BitSet partitionIds) {
+        metadata.onWatched(node, partitionIds);
     }
 
     /** Broadcasts all metadata to nodes without a replica. Not thread-safe. */

@@ -39,13 +39,13 @@ public final class MessageKinds {
     /** The protocol version that the nodes agree on. Body: agreement number and version. */
     public static final byte PROTOCOL_AGREEMENT = 58;
 
-    /** Asks for the terms of the receiver's replicas, for read barriers. Since protocol 14. */
+    /** Asks for the terms of the receiver's replicas, for read barriers. */
     public static final byte FIND_TERMS = 63;
 
     /** Response to {@link #FIND_TERMS}. */
     public static final byte TERMS = 64;
 
-    /** Like {@link #FIND_TERMS}, for all of the receiver's replicas. Since protocol 14. */
+    /** Like {@link #FIND_TERMS}, for all of the receiver's replicas. */
     public static final byte FIND_NODE_REPORT = 65;
 
     /** Response to {@link #FIND_NODE_REPORT}. */

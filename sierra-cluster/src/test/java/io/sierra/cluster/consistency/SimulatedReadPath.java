@@ -1,6 +1,5 @@
 package io.sierra.cluster.consistency;
 
-import io.sierra.cluster.membership.ProtocolVersionRange;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.remote.RemoteReadManager;
@@ -13,15 +12,12 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.read.EventReader;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The read-index and visibility components of a node, without threads, for simulations. */
 public final class SimulatedReadPath {
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    public IntUnaryOperator protocols = _ -> ProtocolVersionRange.OWN.newest();
 
     private final RemoteReadManager remote;
     private final CommitVisibilityWaiter visibility;
@@ -62,11 +58,6 @@ public final class SimulatedReadPath {
                             @Override
                             public boolean send(int node, byte[] message) {
                                 return sender.send(node, message);
-                            }
-
-                            @Override
-                            public int protocolOf(int node) {
-                                return protocols.applyAsInt(node);
                             }
 
                             @Override

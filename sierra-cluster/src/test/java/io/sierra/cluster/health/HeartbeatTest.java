@@ -49,17 +49,4 @@ final class HeartbeatTest {
                 .isEqualTo(
                         new Heartbeat(300, Reach.ALL_LEADERS, Health.HEALTHY, 7, WATCHED, TIMES));
     }
-
-    @Test
-    void heartbeatOfProtocol13_tracksNoUserList() {
-        assertThat(decode(TYPE + LAG_300 + "0101" + TIMES_HEX))
-                .isEqualTo(
-                        new Heartbeat(
-                                300,
-                                Reach.ALL_LEADERS,
-                                Health.HEALTHY,
-                                UserListTracker.UNTRACKED,
-                                /* watched= */ null,
-                                TIMES));
-    }
 }

@@ -9,10 +9,8 @@ import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.meta.FormatFeatures;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -32,9 +30,6 @@ final class CellAgreementTest {
         final Device device = new MemoryDevice();
         final Membership membership;
         final TopologyAgreement agreement;
-
-        /** Whether the node announces the features of 0.10.0, and proposes no topology. */
-        boolean isOutdated;
 
         boolean isDiskFull;
 
@@ -58,10 +53,6 @@ final class CellAgreementTest {
         }
 
         byte[] handshake() {
-            Set<String> known = new HashSet<>(FormatFeatures.KNOWN);
-            if (isOutdated) {
-                known.remove(CELLS);
-            }
             return agreement.encode(
                     new Handshake(
                             membership.identity().incarnation(),
@@ -76,9 +67,9 @@ final class CellAgreementTest {
                             "",
                             "",
                             "",
-                            isOutdated ? "0.10.0" : "0.11.0",
+                            "0.12.0",
                             ProtocolVersionRange.OWN,
-                            new Handshake.Knowledge(known, membership.knowledge().needed())),
+                            membership.knowledge()),
                     NodeHealthReport.NONE);
         }
 
@@ -92,9 +83,7 @@ final class CellAgreementTest {
             if (!resize.equals(membership.resize())) {
                 membership.onResize(resize, new Wanted(resize.nodeCount(), 3));
             }
-            if (!isOutdated) {
-                var _ = agreement.update();
-            }
+            var _ = agreement.update();
             membership.onSize(membership.latestSize());
         }
 
@@ -188,16 +177,9 @@ final class CellAgreementTest {
     }
 
     @Test
-    void clusterWithAnOutdatedFounder_staysScattered_untilTheOperatorMovesIt() throws IOException {
-        add("      ");
-        nodes.get(4).isOutdated = true;
-        settle();
-        assertScattered("node 4 runs version 0.10.0");
-        assertThatThrownBy(planner()::planCells)
-                .hasMessageContaining("node 4 runs version 0.10.0, but cells need 0.11.0");
-
-        nodes.get(4).isOutdated = false;
-        settle();
+    void scatteredCluster_staysScattered_untilTheOperatorMovesIt() throws IOException {
+        found("     ");
+        grow(" ");
         grow("   ");
         resize(6);
         assertScattered("sierradb cluster rebalance --cells");
@@ -233,18 +215,6 @@ final class CellAgreementTest {
         resize(6);
 
         assertCells(TWO_CELLS);
-    }
-
-    @Test
-    void growth_withAnOutdatedNode_isScattered() throws IOException {
-        found("   ");
-        add("   ");
-        nodes.getLast().isOutdated = true;
-
-        resize(6);
-
-        assertScattered("node 5 runs version 0.10.0");
-        assertThat(nodes).noneMatch(TestNode::preventsDowngrade);
     }
 
     @Test
@@ -322,17 +292,6 @@ final class CellAgreementTest {
         settle();
 
         assertCells(TWO_CELLS);
-    }
-
-    @Test
-    void clusterWithCells_rejectsADowngradedNode() throws IOException {
-        found("      ");
-        TestNode downgraded = new TestNode(5, "", 6);
-        downgraded.isOutdated = true;
-
-        nodes.getFirst().receive(downgraded);
-
-        assertThat(nodes.getFirst().membership.refusalOf(5)).contains("(cells): upgrade that node");
     }
 
     /** The text breaks ties between topologies, and the JSON is exchanged. */

@@ -131,21 +131,21 @@ final class MembershipTest {
                                 1, 1, with(ResizeRequest.NONE, new ProtocolVersionRange(16, 15))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with protocols"
-                            + " 15 to 16, but this node supports protocols 13 to 14. Upgrade this"
-                            + " node");
+                                + " 15 to 16, but this node supports protocol 14. Upgrade this"
+                                + " node");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(
                         membership.onHello(
-                                1, 2, with(ResizeRequest.NONE, new ProtocolVersionRange(12, 1))))
+                                1, 2, with(ResizeRequest.NONE, new ProtocolVersionRange(13, 1))))
                 .endsWith(
-                        "Upgrade that node to 0.10.0 first, or stop all nodes and upgrade them"
+                        "Upgrade that node to 0.11.0 first, or stop all nodes and upgrade them"
                                 + " together");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(
                         membership.onHello(
-                                1, 3, with(ResizeRequest.NONE, new ProtocolVersionRange(13, 1))))
+                                1, 3, with(ResizeRequest.NONE, new ProtocolVersionRange(14, 13))))
                 .isNull();
         assertThat(membership.isMember(1)).isTrue();
     }

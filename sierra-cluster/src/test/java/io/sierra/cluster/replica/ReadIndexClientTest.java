@@ -6,6 +6,9 @@ import io.sierra.cluster.consistency.SimulatedReadPath;
 import io.sierra.cluster.partition.LogCopyThrottle;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.ReplicationTimeouts;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.transport.MessageKinds;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.io.MemoryDevice;
@@ -17,17 +20,18 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests read-index requests against a leader of protocol 13 that the test simulates. */
+/** Tests read-index requests against a leader that the test simulates. */
 final class ReadIndexClientTest {
     private static final Member SELF = new Member(1, 11);
     private static final Member LEADER = new Member(0, 10);
-    private static final byte ANSWER = 51;
 
     private final Random random = new Random(1);
 
     private final List<byte[]> requests = new ArrayList<>();
 
     private final List<Long> found = new ArrayList<>();
+
+    private boolean isConnected = true;
 
     /** Creates the components of a newly started process. */
     private SimulatedReadPath process(StoreEngine store) {
@@ -57,28 +61,31 @@ final class ReadIndexClientTest {
                         new ReplicaMemoryLimits(1 << 20, 1 << 20, 1 << 20),
                         LogCopyThrottle.NONE,
                         ReplicationTimeouts.DEFAULT);
-        SimulatedReadPath process =
-                new SimulatedReadPath(
-                        SELF,
+        return new SimulatedReadPath(
+                SELF,
+                store.partitioning(),
+                table,
+                store.reader(),
+                new ReplicaManager(
                         store.partitioning(),
-                        table,
-                        store.reader(),
-                        new ReplicaManager(
-                                store.partitioning(),
-                                store.buckets(),
-                                /* threads= */ 1,
-                                context,
-                                System::nanoTime),
-                        (_, message) -> requests.add(message),
-                        () -> 0,
-                        random);
-        process.protocols = _ -> 13;
-        return process;
+                        store.buckets(),
+                        /* threads= */ 1,
+                        context,
+                        System::nanoTime),
+                (_, message) -> isConnected && requests.add(message),
+                () -> 0,
+                random);
     }
 
+    /** Returns the term report of a leader that is the only voter of partition 0. */
     private static byte[] answerTo(byte[] request, long end) {
-        long number = ByteBuffer.wrap(request).getLong(1 + Integer.BYTES);
-        return ByteBuffer.allocate(17).put(ANSWER).putLong(number).putLong(end).array();
+        MessageWriter out = new MessageWriter(64).code(MessageKinds.TERMS);
+        out.int64(new MessageReader(ByteBuffer.wrap(request).position(1)).int64());
+        out.number(0); // the partition
+        out.number(0).number(LEADER.node()).int64(LEADER.incarnation());
+        out.number(1); // the term
+        out.list(List.of(0L), out::number); // the voters, by their position in the message
+        return out.number(end).toBytes();
     }
 
     /** After the timeout, local readers switch to remote replicas. */
@@ -128,6 +135,23 @@ final class ReadIndexClientTest {
             process.onMessage(LEADER.node(), answerTo(requests.getLast(), 0));
             assertThat(found).hasSize(100);
             assertThat(requests).hasSize(2);
+        }
+    }
+
+    @Test
+    void droppedRequest_isRepeatedAtTheNextTick() throws IOException {
+        StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
+        try (StoreEngine store =
+                StoreEngine.openReplica(new MemoryDevice(), options, InstantSource.system())) {
+            SimulatedReadPath process = process(store);
+            isConnected = false;
+            process.findLatestEnd(0, (end, _) -> found.add(end));
+
+            isConnected = true;
+            process.onTick(0);
+            process.onMessage(LEADER.node(), answerTo(requests.getFirst(), 0));
+
+            assertThat(found).containsExactly(0L);
         }
     }
 

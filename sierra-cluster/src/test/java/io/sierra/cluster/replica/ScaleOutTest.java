@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -116,9 +117,11 @@ final class ScaleOutTest {
         var _ = cluster.load(/* perNodeAndSecond= */ 200, /* seconds= */ 1);
         var _ = cluster.pass(10 * MILLI);
 
+        BitSet all = new BitSet();
+        all.set(0, PARTITIONS);
         for (ScaleNode leader : cluster.nodes) {
             for (int node = 0; node < NODES; node++) {
-                leader.remote.onWatched(node, /* partitionIds= */ null);
+                leader.remote.onWatched(node, all);
             }
             assertThat(leader.remote.isBroadcastUrgent()).isTrue();
             leader.remote.broadcastUrgent();

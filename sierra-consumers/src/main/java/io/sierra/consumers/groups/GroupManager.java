@@ -358,16 +358,5 @@ public final class GroupManager implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         threads.shutdownNow();
-        if (node.cluster() == null) { // a cluster node could wait for a quorum
-            List.copyOf(cache.ids()).forEach(this::consolidate);
-        }
-    }
-
-    private void consolidate(StreamId id) {
-        try {
-            stateOf(id).consolidate();
-        } catch (GroupException | IOException e) {
-            LOG.debug("cannot store the complete state of {}", id, e);
-        }
     }
 }

@@ -32,8 +32,8 @@ final class GroupStateStream {
     /** How long a writer may pause between two parts before other writers continue. */
     private static final long PART_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A larger state is not even encoded to find out whether it fits into one record. */
-    private static final int MAX_STREAMS_IN_TEXT = 2_000;
+    /** Only a state with more failed streams takes long enough to store that it needs a claim. */
+    private static final int MAX_STREAMS_WITHOUT_CLAIM = 2_000;
 
     /**
      * An attempt that takes longer than this may lose every race against the other writers of a
@@ -250,21 +250,6 @@ final class GroupStateStream {
         });
     }
 
-    /**
-     * Stores the group as one complete state, if it is stored as changes and fits into one record.
-     * An older release reads only complete states, so after a downgrade it would otherwise miss the
-     * latest progress.
-     */
-    void consolidate() throws GroupException, IOException {
-        update(() -> {
-            GroupState state = stored.state();
-            return state == null
-                    || stored.form() != Form.INCREMENTAL
-                    || !fitsOneRecord(state)
-                    || tryStoreComplete(state, maxStateBytes());
-        });
-    }
-
     /** Deletes the group. Throws, without a retry, if the group changed since the last refresh. */
     void delete() throws GroupException {
         if (!tryStoreComplete(/* state= */ null, maxStateBytes())) {
@@ -287,7 +272,7 @@ final class GroupStateStream {
                 boolean claims =
                         isSlow
                                 && conflicts >= CONFLICTS_BEFORE_CLAIM
-                                && stored.failedCount() > MAX_STREAMS_IN_TEXT;
+                                && stored.failedCount() > MAX_STREAMS_WITHOUT_CLAIM;
                 try {
                     if ((!claims || tryClaim()) && attempt.run()) {
                         return;
@@ -324,12 +309,6 @@ final class GroupStateStream {
             listener.accept(previous, group);
         }
         return isStored;
-    }
-
-    private boolean fitsOneRecord(GroupState state) {
-        return state.failedCount() <= MAX_STREAMS_IN_TEXT
-                && GroupStateCodec.write(state.group(), state.options()).length
-                        <= maxStateBytes() / 2;
     }
 
     private boolean tryStoreComplete(@Nullable GroupState state, int limitBytes)

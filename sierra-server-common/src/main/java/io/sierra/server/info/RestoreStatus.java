@@ -22,9 +22,6 @@ public enum RestoreStatus {
                     + " backup. If that was a mistake, run ERESTORE UNSEAL, and then `sierradb"
                     + " backup --take-over` with this store's address");
 
-    /** Nodes with an older cluster protocol do not know these states. */
-    public static final int FIRST_PROTOCOL = 14;
-
     private final String field;
     private final String advice;
 

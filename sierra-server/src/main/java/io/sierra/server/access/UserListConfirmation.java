@@ -43,7 +43,7 @@ final class UserListConfirmation {
         isOpenByCache = isOpen;
     }
 
-    /** The first password may have been set while this node was down, or ran an older release. */
+    /** The first password may have been set while this node was down. */
     private boolean awaitsFirstRead() {
         return isOpenByCache && !readsLocally && hasJustStarted();
     }

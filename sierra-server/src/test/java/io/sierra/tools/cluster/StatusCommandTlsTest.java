@@ -40,7 +40,6 @@ final class StatusCommandTlsTest {
     StatusCommandTlsTest() {
         cluster.clientAddresses = PLAIN;
         cluster.tlsAddresses = TLS;
-        cluster.protocols = List.of(5, 5, 5);
     }
 
     @BeforeAll
@@ -105,7 +104,6 @@ final class StatusCommandTlsTest {
     @Test
     void wait_nodeWithoutTlsAddress_isNotQueriedInPlainText() {
         cluster.tlsAddresses = List.of(TLS.get(0), "", TLS.get(2));
-        cluster.protocols = List.of(5, 4, 5);
 
         assertEnd(byTls("--wait"), 3, "restart: unknown, node 1: no TLS address known");
         assertThat(byTls("--watch").out())

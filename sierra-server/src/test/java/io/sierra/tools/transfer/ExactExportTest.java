@@ -206,22 +206,6 @@ class ExactExportTest {
     }
 
     @Test
-    void serverThatDoesNotReportHiddenStreams_requiresTheOption() throws IOException {
-        run("EAPPEND a Added");
-        restrict("~a*");
-
-        try (RejectingProxy older =
-                new RejectingProxy(
-                        server.address(),
-                        "ERR unknown command",
-                        words -> words.contains("EIDENTIFY"))) {
-            assertThat(export(older.address(), "--prefix=a").err())
-                    .contains("0.10.0", "--readable-only");
-            assertThat(export(older.address(), "--prefix=a --readable-only").exitCode()).isZero();
-        }
-    }
-
-    @Test
     void hiddenPartsOfStreams_requireEventsOnly() throws IOException {
         run("EAPPEND a Added");
         Map<String, String> causes =

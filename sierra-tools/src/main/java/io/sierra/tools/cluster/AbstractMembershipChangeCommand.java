@@ -33,11 +33,6 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
     /** Returns the number of nodes after the accepted change, unless that number is unavailable. */
     abstract Optional<Integer> nodeCountAfter() throws IOException;
 
-    /** Returns the message for a request that the server has refused as invalid. */
-    String explain(String refusal) {
-        return refusal;
-    }
-
     @Override
     public final Integer call() {
         try {
@@ -61,7 +56,7 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
         } catch (IOException e) {
             String error = String.valueOf(e.getMessage());
             throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
-                    ? new CommandFailedException(explain(reasonOf(error)), e)
+                    ? new CommandFailedException(reasonOf(error), e)
                     : ClusterRequestFailure.of(server(), e);
         }
     }
@@ -107,10 +102,8 @@ abstract class AbstractMembershipChangeCommand extends AbstractRemoteCommand {
         out().println("nodes: " + plan.get("nodes"));
         out().println("replicas per partition: " + plan.get("replication_factor"));
         out().println("survives the loss of a zone: " + plan.get("survives_zone_loss"));
-        Object cells = plan.get("cells"); // absent before 0.11.0
-        if (cells != null) {
-            CellReport.printCells(ClusterInfoSection.parseCells(cells.toString()), out());
-        }
+        CellReport.printCells(
+                ClusterInfoSection.parseCells(String.valueOf(plan.get("cells"))), out());
         return Integer.parseInt(String.valueOf(plan.get("replication_factor")));
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The part of {@code cluster status} that lists the nodes of each cell, or says why the cluster has
- * no cells. Both are empty if the cluster has not formed, or the node predates cells.
+ * no cells. Both are empty if the cluster has not formed.
  */
 record CellReport(List<List<Integer>> cells, String whyScattered) {
     static CellReport parse(String info) {

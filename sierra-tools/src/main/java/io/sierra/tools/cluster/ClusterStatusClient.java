@@ -126,7 +126,7 @@ final class ClusterStatusClient {
         try {
             return query(peer, PEER_TIMEOUT);
         } catch (RespValue.RefusedException e) {
-            if (peers.withholdsCredentialsFrom(member)) {
+            if (peers.withholdsCredentials()) {
                 unverified.add(member.index());
             } else {
                 rejections.put(member.index(), String.valueOf(e.getMessage()));
@@ -186,13 +186,9 @@ final class ClusterStatusClient {
         if (unverified.isEmpty()) {
             return Optional.empty();
         }
-        String reason =
-                peers.clusterId().isEmpty()
-                        ? seed + " reports no cluster id with which to verify other nodes"
-                        : "a node of 0.10.0 cannot prove its identity";
         return Optional.of(
-                "note: did not log in to node %s, because %s. To see a node's own report, pass its address to --address"
-                        .formatted(StatusReport.indexes(unverified), reason));
+                "note: did not log in to node %s, because %s reports no cluster id with which to verify other nodes. To see a node's own report, pass its address to --address"
+                        .formatted(StatusReport.indexes(unverified), seed));
     }
 
     /** Returns the zones as of the last response of the node that reported {@code status}. */

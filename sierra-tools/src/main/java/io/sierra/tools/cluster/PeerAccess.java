@@ -16,9 +16,6 @@ import java.util.Optional;
  * @param clusterId the id that the seed has reported; empty if it is fenced or has not joined
  */
 record PeerAccess(RemoteServer seed, String clusterId) {
-    /** The cluster protocol of the first release that has {@code EIDENTIFY}. */
-    private static final int FIRST_PROTOCOL = 14;
-
     /** Returns how to connect to a node: over TLS if and only if the seed is queried over TLS. */
     NodeContactAddress contactOf(Member member) {
         return seed.tls() == null
@@ -30,7 +27,7 @@ record PeerAccess(RemoteServer seed, String clusterId) {
     Optional<RemoteServer> serverOf(Member member) {
         return addressOf(member)
                 .map(address ->
-                        canVerify(member)
+                        canVerify()
                                 ? seed.discoveredAt(
                                         address,
                                         new ExpectedNode(
@@ -38,17 +35,17 @@ record PeerAccess(RemoteServer seed, String clusterId) {
                                 : seed.anonymousAt(address));
     }
 
-    /** Returns true if a node is queried without the credentials that the user has given. */
-    boolean withholdsCredentialsFrom(Member member) {
-        return hasCredentials() && !canVerify(member);
+    /** Returns true if the nodes are queried without the credentials that the user has given. */
+    boolean withholdsCredentials() {
+        return hasCredentials() && !canVerify();
     }
 
     private boolean hasCredentials() {
         return !seed.credentials().equals(Credentials.NONE);
     }
 
-    private boolean canVerify(Member member) {
-        return !clusterId.isEmpty() && member.protocol() >= FIRST_PROTOCOL;
+    private boolean canVerify() {
+        return !clusterId.isEmpty();
     }
 
     private Optional<HostAndPort> addressOf(Member member) {

@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
                     + " cell.",
             "The nodes of a cell replicate only to each other, which takes less CPU than replicas"
                 + " that are scattered over all nodes. The cluster keeps serving during the move.",
-            "All nodes must be up, and run a release that supports cells. You cannot undo the move,"
-                    + " and earlier versions can no longer join the cluster or open its data."
+            "All nodes must be up. You cannot undo the move, and releases before 0.11.0 can no"
+                    + " longer open the cluster's data."
         },
         exitCodeList = {
             "0:The move has started, or the cluster already has cells.",
@@ -27,10 +27,6 @@ import picocli.CommandLine.Option;
             "  sierradb cluster status --watch"
         })
 final class RebalanceCommand extends AbstractMembershipChangeCommand {
-    /** The answer of a server that does not know {@code ERESIZE CELLS}. */
-    private static final String REFUSAL_OF_OLD_SERVER =
-            "the number of nodes must be a positive integer";
-
     @Option(names = "--cells", required = true, description = "Move the replicas into cells.")
     @SuppressWarnings("UnusedVariable") // the only placement that can be requested
     private boolean cells;
@@ -49,13 +45,5 @@ final class RebalanceCommand extends AbstractMembershipChangeCommand {
     @Override
     Optional<Integer> nodeCountAfter() {
         return Optional.empty();
-    }
-
-    @Override
-    String explain(String refusal) {
-        return refusal.equals(REFUSAL_OF_OLD_SERVER)
-                ? "cannot move the replicas into cells: the server at %s runs an earlier version, but cells need 0.11.0 or later on every node. Upgrade all nodes, and repeat the command"
-                        .formatted(server())
-                : refusal;
     }
 }

@@ -175,7 +175,7 @@ final class StatusCommand extends AbstractRemoteCommand {
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
         client.cellsOf(statuses.getFirst()).print(out());
-        printRestoreStates(restoreStates, statuses.getFirst());
+        restoreStates.forEach(state -> out().printf("%n%s%n", state.advice()));
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockJumpWarning.of("node " + node, millis)));
@@ -197,22 +197,6 @@ final class StatusCommand extends AbstractRemoteCommand {
         new NodeReplacementReport(hasPlan ? recheck(client, statuses).orElse(planner) : planner)
                 .print(out());
         out().printf("%n%s%n", nextRestart(client, statuses));
-    }
-
-    private void printRestoreStates(List<RestoreStatus> states, ClusterStatus status) {
-        states.forEach(state -> out().printf("%n%s%n", state.advice()));
-        List<Integer> older =
-                status.nodes().stream()
-                        .filter(node ->
-                                node.isUp() && node.protocol() < RestoreStatus.FIRST_PROTOCOL)
-                        .map(ClusterStatus.Member::index)
-                        .toList();
-        if (!states.isEmpty() && !older.isEmpty()) {
-            out().printf(
-                            "  the release of node %s ignores seals and held deadlines: upgrade"
-                                    + " it%n",
-                            StatusReport.indexes(older));
-        }
     }
 
     /** Plans from a second round of queries, because a follower of a busy leader always lags. */

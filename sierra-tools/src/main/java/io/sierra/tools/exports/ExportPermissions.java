@@ -37,9 +37,6 @@ final class ExportPermissions {
     private final ExportFilter filter;
     private final boolean mayBackUp;
 
-    /** True if the user may be restricted, and the server cannot be asked. */
-    private final boolean isUnknown;
-
     /** A key of a partition that the export reads, because other partitions may be offline. */
     private final UUID probeKey;
 
@@ -48,15 +45,7 @@ final class ExportPermissions {
         this.link = link;
         this.filter = filter;
         this.mayBackUp = SubMillisecondTimestampReader.arePermitted(link);
-        this.isUnknown = !mayBackUp && answersLikeMissingStreams(link);
         this.probeKey = SystemStreams.keyOfOrders(partitionId).toUuid();
-    }
-
-    /** Release 0.10.0, which has no {@code EIDENTIFY}, returns an unreadable stream as empty. */
-    private static boolean answersLikeMissingStreams(ReconnectingClient link) throws IOException {
-        return link.call(List.of("EIDENTIFY"), "ERR", "INVALIDARG", "NOPERM")
-                        instanceof RespValue.Failed error
-                && error.message().contains("unknown command");
     }
 
     /** Returns true if the user may read every stream, and the order within a millisecond. */
@@ -66,11 +55,6 @@ final class ExportPermissions {
 
     /** Checks everything except the streams that {@code --stream} selects. */
     void requireSelection() throws IOException {
-        if (isUnknown) {
-            reject(
-                    "SierraDB 0.10.0 hides unreadable streams without an error",
-                    "upgrade the server, " + AS_BACKUP_USER);
-        }
         ExportScope scope = filter.scope();
         if (scope.stream() == null && !mayReadSelectedStreams()) {
             reject(
@@ -100,8 +84,8 @@ final class ExportPermissions {
 
     /** Returns true if the user may read every stream with a prefix and the selected tag. */
     boolean mayReadAll(String prefix) throws IOException {
-        if (mayBackUp || isUnknown) {
-            return mayBackUp;
+        if (mayBackUp) {
+            return true;
         }
         ExportScope.Tag tag = filter.scope().tag();
         String tagText = tag == null ? "" : tag.text();

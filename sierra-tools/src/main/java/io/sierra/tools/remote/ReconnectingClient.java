@@ -68,19 +68,16 @@ public final class ReconnectingClient implements AutoCloseable {
 
     /** Pipelines commands and returns all errors, for a caller that must order its retries. */
     public List<RespValue> send(List<List<Object>> commands) throws IOException {
-        return reconnecting(connection -> {
-            List<List<Object>> adapted = VerbatimOption.adapt(commands, connection);
-            return adapted.size() == 1
-                    ? List.of(connection.call(adapted.getFirst().toArray()))
-                    : connection.callAll(adapted, RespReader::read);
-        });
+        return reconnecting(connection ->
+                commands.size() == 1
+                        ? List.of(connection.call(commands.getFirst().toArray()))
+                        : connection.callAll(commands, RespReader::read));
     }
 
     /** Like {@link #send(List)}, with the caller's type of reply. */
     public <T> List<T> send(List<List<Object>> commands, ReplyDecoder<T> decoder)
             throws IOException {
-        return reconnecting(connection ->
-                connection.callAll(VerbatimOption.adapt(commands, connection), decoder));
+        return reconnecting(connection -> connection.callAll(commands, decoder));
     }
 
     private interface Exchange<T> {

@@ -293,8 +293,7 @@ public final class RemoteBackupSource implements EventBackup.Source, AutoCloseab
     /**
      * Tells the store that a takeover has replaced it, so that it stops accepting appends.
      *
-     * @return false if an operator has unsealed the store since that takeover, or if the node runs
-     *     a release without seals
+     * @return false if an operator has unsealed the store since that takeover
      */
     public boolean seal(Instant takeover) throws IOException {
         List<Object> command = List.of("ECUT", "SEAL", history.toString(), takeover.toEpochMilli());

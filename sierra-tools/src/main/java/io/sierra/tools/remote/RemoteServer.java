@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tls null for plain text
  * @param expected the node that must prove its identity on each connection before the login; null
- *     if the user gave the address, or if the node cannot prove its identity
+ *     if the user gave the address, or if no cluster id is known
  */
 public record RemoteServer(
         HostAndPort address,

@@ -17,7 +17,7 @@ import java.util.Optional;
  * what the other nodes have acknowledged, so the running node must confirm that it has all events.
  */
 final class CommitKnowledgeResolver {
-    /** Exceeds the time after which a node gives up. Older releases never answer. */
+    /** Exceeds the time after which a node gives up. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);

@@ -254,7 +254,6 @@ final class FeedWorkersRandomTest {
          */
         private void deleteDoomedStream() throws IOException {
             if (deleted.isEmpty() && parked.contains(doomed)) {
-                // The last node is upgraded first, and 0.10.0 lacks FORCE.
                 nodes.getLast().run("ETRIM", doomed.stream(), "ALL", "FORCE");
                 nodes.getFirst().append(doomed.stream(), "E");
                 open.stream()
