@@ -2,6 +2,7 @@ package io.sierra.server.access;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
+import io.sierra.server.commands.feed.ReadableStreams;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +28,8 @@ public record User(
         List<PasswordHash> passwords,
         CommandPermissions commands,
         List<AclNamePattern> streams,
-        List<AclNamePattern> channels) {
+        List<AclNamePattern> channels)
+        implements ReadableStreams {
     /** Name of the user that a connection has before it logs in. */
     public static final String DEFAULT = "default";
 
@@ -140,6 +142,7 @@ public record User(
                                                         .equals(SystemStreams.USERS.toString())));
     }
 
+    @Override
     public boolean sees(StreamId stream) {
         return sees(stream.utf8(), stream.lengthBytes());
     }
@@ -153,6 +156,7 @@ public record User(
      * Returns prefixes that together cover all readable streams that begin with {@code prefix}. The
      * result is sorted, and no element is a prefix of another.
      */
+    @Override
     public List<byte[]> prefixesWithin(byte[] prefix) {
         TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
         for (AclNamePattern pattern : streams) {
@@ -171,6 +175,7 @@ public record User(
     }
 
     /** Returns true if one read pattern covers all streams with this prefix. */
+    @Override
     public boolean seesAllWith(byte[] prefix) {
         return streams.stream()
                 .anyMatch(pattern -> pattern.isForReading() && pattern.names().matchesAll(prefix));

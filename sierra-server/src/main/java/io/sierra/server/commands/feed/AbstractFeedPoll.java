@@ -37,6 +37,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
     final Node node;
     final SubscriptionManager subscriptions;
     final ConsumerClock clock;
+    final ClientFeedState state;
     final FeedReadCache session;
     final PageLimit limit;
     final MemoryBudget memory;
@@ -58,7 +59,8 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         this.subscriptions = client.subscriptions();
         this.clock = client.commands().groups().clock();
         this.memory = client.frontEnd().memory();
-        this.session = FeedReadCache.of(client);
+        this.state = ClientFeedState.of(client);
+        this.session = state.cache();
         this.required = new RequiredStreams(arguments.prefixes(), client.access().limits());
         this.limit =
                 new PageLimit(arguments.count(), client.frontEnd().options().reads().pageBytes());
@@ -121,7 +123,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
                         filter,
                         size,
                         session,
-                        new FeedEventEncoder(
+                        new RespFeedEventEncoder(
                                 arguments.fields(),
                                 version(),
                                 node.partitioning().partitionCount()));
@@ -210,7 +212,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
 
     @Override
     protected void onDone() {
-        session.measure();
+        state.onPollEnded();
         super.onDone();
     }
 }

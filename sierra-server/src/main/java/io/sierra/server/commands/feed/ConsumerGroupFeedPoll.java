@@ -119,15 +119,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
                         && same.tryAttach(poller, arguments.ack(), holds)) {
                     joined.complete(same);
                 } else {
-                    PollingMember member =
-                            new PollingMember(
-                                    arguments,
-                                    poller,
-                                    groups,
-                                    subscriptions,
-                                    registry,
-                                    limit,
-                                    required);
+                    PollingMember member = newMember(poller);
                     member.join();
                     joined.complete(member);
                 }
@@ -139,6 +131,19 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             poller.resume().run();
         });
         return new Claim(poller, joined);
+    }
+
+    private PollingMember newMember(Poller poller) {
+        // The LEAVE after a failed first poll must not create the group beyond the gap either.
+        boolean mustBeComplete = arguments.isComplete() || arguments.leaves();
+        return new PollingMember(
+                arguments.joinRequest(),
+                poller,
+                groups,
+                subscriptions,
+                registry,
+                limit,
+                mustBeComplete ? required : null);
     }
 
     /** Stores the rejections and the holds in one change. Blocks. */
@@ -300,7 +305,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
             throws IOException {
         EventRedeliveryCollector released =
                 new EventRedeliveryCollector(
-                        new FeedEventEncoder(arguments.fields(), version()), size.bytes());
+                        new RespFeedEventEncoder(arguments.fields(), version()), size.bytes());
         RetryQuota offer = assignment.retries();
         if (!offer.partitions().isEmpty() && !assignment.isRetryTurn()) {
             long[] starts = assignment.start(cut.length).next();
@@ -358,7 +363,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         if (offer.partitions().isEmpty()) {
             return RetryReader.Batch.EMPTY;
         }
-        FeedEventEncoder encoder = new FeedEventEncoder(arguments.fields(), version());
+        FeedEventEncoder encoder = new RespFeedEventEncoder(arguments.fields(), version());
         long[] leftBytes = {room.bytes()};
         RetryReader.Sink sink =
                 (event, mustBeAlone) -> {

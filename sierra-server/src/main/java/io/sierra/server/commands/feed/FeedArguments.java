@@ -16,19 +16,18 @@ import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.protocol.id.SystemStreamKind;
 import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.EventFilterOptionParser;
 import io.sierra.server.commands.EventFormatOptionParser;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.resp.EventReplyFormat;
-import io.sierra.storage.selection.IndexQuery;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -287,11 +286,6 @@ final class FeedArguments {
         return rejections;
     }
 
-    /** Returns the delivery limit of a new group; 0 for none. */
-    int maxDeliveries() {
-        return maxDeliveries == null ? 0 : maxDeliveries;
-    }
-
     StreamHoldRequest holds() {
         return new StreamHoldRequest(holds);
     }
@@ -313,8 +307,20 @@ final class FeedArguments {
         return isComplete;
     }
 
-    /** Returns the closest EPSUB, which is how a group sees a member. */
-    SubscribePartitions asSubscription() {
+    /** Returns what a poll with GROUP asks of its group, if it has to join. */
+    PollingMember.JoinRequest joinRequest() {
+        return new PollingMember.JoinRequest(
+                Objects.requireNonNull(member),
+                asSubscription(),
+                groupFilter(),
+                filterOptions(),
+                maxDeliveries == null ? 0 : maxDeliveries,
+                ack,
+                rejections,
+                holds());
+    }
+
+    private SubscribePartitions asSubscription() {
         SubscriptionOptions options =
                 new SubscriptionOptions(
                         /* caughtUp= */ false,
@@ -345,20 +351,13 @@ final class FeedArguments {
 
     /** Returns the filter, which excludes the system streams that the prefix does not name. */
     EventFilter filter() {
-
-        EventFilter selected =
-                filter.filter().and(new SystemStreamExcludingFilter(filter.prefixes()));
-        // The index ignores the times of state records, so a merge of these records must scan.
-        return filter.prefixes().stream()
-                        .anyMatch(prefix -> SystemStreamKind.isState(prefix, prefix.length))
-                ? selected.withQuery(IndexQuery.ALL)
-                : selected;
+        return FeedFilters.withoutSystemStreams(filter.filter(), filter.prefixes());
     }
 
     /** Adds the tombstones that ERASURES selects to a filter. */
     EventFilter withErasures(EventFilter events, CommandDispatcher client) {
         return hasErasures
-                ? new TombstoneIncludingFilter(events, filter.prefixes(), client.access().limits())
+                ? FeedFilters.withErasures(events, filter.prefixes(), client.access().limits())
                 : events;
     }
 
@@ -377,12 +376,7 @@ final class FeedArguments {
     }
 
     int filterHash() {
-        return filterHashOf(filter.names(), prefixes(), hasErasures);
-    }
-
-    static int filterHashOf(List<byte[]> names, StreamPrefixes prefixes, boolean hasErasures) {
-        int hash = FeedToken.filterHashOf(names, prefixes.hashedBytes());
-        return hasErasures ? ~hash : hash;
+        return FeedFilters.hashOf(filter.names(), prefixes(), hasErasures);
     }
 
     long count() {

@@ -1,22 +1,15 @@
 package io.sierra.server.commands.feed;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.sierra.server.commands.EventJsonEncoder;
-import io.sierra.server.resp.EventReplies;
-import io.sierra.server.resp.EventReplyFormat;
-import io.sierra.server.resp.RespVersion;
-import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes small events for an {@code EFEED} reply as soon as they are read, which saves a second
- * read, and limits the heap that they take until the reply is complete. Not thread-safe.
+ * read, and limits the heap that they take until the reply is complete. The subclass supplies the
+ * format. Not thread-safe.
  */
-final class FeedEventEncoder {
+abstract class FeedEventEncoder {
     /** For a larger event, a second read costs little compared with sending the event. */
     private static final int MAX_EVENT_BYTES = 4 << 10;
 
@@ -25,21 +18,11 @@ final class FeedEventEncoder {
     /** A page takes few events from each of many partitions, which need more room to read ahead. */
     private static final long HEAP_BYTES_PER_PARTITION = 8 << 10;
 
-    private final EventReplyFormat fields;
-    private final ByteBuf scratch = Unpooled.buffer(0);
-    private final RespWriter scratchWriter;
     private final long heapBytes;
     private final int partitionCount;
     private long leftBytes;
-    private long escapeBytes;
 
-    FeedEventEncoder(EventReplyFormat fields, RespVersion version) {
-        this(fields, version, /* partitionCount= */ 1);
-    }
-
-    FeedEventEncoder(EventReplyFormat fields, RespVersion version, int partitionCount) {
-        this.fields = fields;
-        this.scratchWriter = new RespWriter(scratch, version);
+    protected FeedEventEncoder(int partitionCount) {
         this.partitionCount = partitionCount;
         this.heapBytes = heapBytesFor(partitionCount);
         this.leftBytes = heapBytes;
@@ -61,39 +44,24 @@ final class FeedEventEncoder {
         return heapBytes * 3 / 4 / partitionCount;
     }
 
-    /** Writes an event of any size. */
-    static void write(EventView event, EventReplyFormat fields, RespWriter writer) {
-        if (fields.isJson()) {
-            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
-        } else {
-            EventReplies.event(event, fields, writer);
-        }
-    }
-
     /** Returns the encoded event, or null if the event must be read again when it is chosen. */
     byte @Nullable [] tryEncode(EventView event) {
         if (!hasRoom()
                 || (long) event.metadataLengthBytes() + event.payloadLengthBytes()
                         > MAX_EVENT_BYTES) {
-            escapeBytes = fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0;
+            skip(event);
             return null;
         }
-        ByteBuf encoded;
-        if (fields.isJson()) {
-            EventJsonEncoder json = EventJsonEncoder.ofThread();
-            encoded = json.event(event, scratchWriter).bytes();
-            escapeBytes = json.lastEscapeBytes();
-        } else {
-            encoded = scratch.clear();
-            EventReplies.event(event, fields, scratchWriter);
-        }
-        return Arrays.copyOf(encoded.array(), encoded.writerIndex());
+        return encode(event);
     }
 
+    protected abstract byte[] encode(EventView event);
+
+    /** Determines the {@link #lastEscapeBytes} of an event without encoding it. */
+    protected abstract void skip(EventView event);
+
     /** Returns how much the last event counts against a page's limit beyond its stored size. */
-    long lastEscapeBytes() {
-        return escapeBytes;
-    }
+    protected abstract long lastEscapeBytes();
 
     boolean hasRoom() {
         return leftBytes > 0;

@@ -65,7 +65,7 @@ final class FeedPageEncoder {
             if (sequences.getLong(lengths.size()) == event.partitionSequence()) {
                 int before = encoded.bytes().writerIndex();
                 if (filter.matches(event)) { // an erasure since the merge changes the event name
-                    FeedEventEncoder.write(event, fields, writer);
+                    RespFeedEventEncoder.write(event, fields, writer);
                     count++;
                 }
                 lengths.addInt(encoded.bytes().writerIndex() - before);

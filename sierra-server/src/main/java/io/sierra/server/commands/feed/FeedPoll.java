@@ -36,14 +36,16 @@ final class FeedPoll extends AbstractFeedPoll {
     private boolean hasSkippedExpired;
     private int sentEvents;
     private final @Nullable Account account;
-    private final FeedReadCache.View view;
+    private final ClientFeedState.View view;
     private final boolean hasTakenPage;
     private PrefetchedPage prepared;
     private @Nullable PrefetchedPage next;
 
     FeedPoll(FeedArguments arguments, CommandDispatcher client) {
         super(arguments, client);
-        this.start = new FeedStartResolver(arguments, node, session);
+        this.start =
+                new FeedStartResolver(
+                        arguments.token(), arguments.from(), arguments.filterHash(), node, session);
         this.partitionIds = node.partitionIds();
         this.isLocal = client.session().readsLocally();
         // A request from LATEST has passed a barrier before it began.
@@ -57,12 +59,12 @@ final class FeedPoll extends AbstractFeedPoll {
         this.pollers = client.frontEnd().pollers().named();
         this.origin = arguments.name() == null ? null : originOf(client.connection());
 
-        this.prepared = session.takePrepared(view);
+        this.prepared = state.takePrepared(view);
         this.hasTakenPage = !prepared.equals(PrefetchedPage.NONE);
     }
 
-    private FeedReadCache.View currentView() {
-        return new FeedReadCache.View(
+    private ClientFeedState.View currentView() {
+        return new ClientFeedState.View(
                 arguments.groupFilter(),
                 arguments.filterOptions(),
                 arguments.fields(),
@@ -180,7 +182,7 @@ final class FeedPoll extends AbstractFeedPoll {
         super.onWaiting();
         if (hasTakenPage) {
             prepared = PrefetchedPage.NONE;
-            connection().resumeAfter(session::releaseTaken);
+            connection().resumeAfter(state::releaseTaken);
         }
     }
 
@@ -194,7 +196,7 @@ final class FeedPoll extends AbstractFeedPoll {
 
     @Override
     protected void onDone() {
-        session.keepPrepared(next, view, connection());
+        state.keepPrepared(next, view, connection());
         super.onDone();
     }
 

@@ -31,7 +31,8 @@ final class FeedStartResolver {
             "; the store was restored or replaced. Delete the read model and its token, and rebuild"
                     + " it with an empty token";
 
-    private final FeedArguments arguments;
+    private final boolean resumes;
+    private final Start from;
     private final Node node;
     private final FeedReadCache session;
 
@@ -46,19 +47,26 @@ final class FeedStartResolver {
     /** The request for the leaders' ends, if the token is ahead of this node. */
     private @Nullable CompletableFuture<@Nullable Failure> leaderEnds;
 
-    FeedStartResolver(FeedArguments arguments, Node node, FeedReadCache session) {
-        this.arguments = arguments;
+    /**
+     * Creates a resolver that resumes at {@code given} or, without a token, starts at {@code from}.
+     */
+    FeedStartResolver(
+            @Nullable FeedToken given,
+            Start from,
+            int filterHash,
+            Node node,
+            FeedReadCache session) {
+        this.resumes = given != null;
+        this.from = from;
         this.node = node;
         this.session = session;
         int partitionCount = node.partitioning().partitionCount();
-        FeedToken given = arguments.token();
         if (given != null && given.partitionCount() != partitionCount) {
             throw diverged(
                     "the token is for a store with %d partitions, but this store has %d"
                             .formatted(given.partitionCount(), partitionCount));
         }
-        this.token =
-                given != null ? given : FeedToken.atStart(arguments.filterHash(), partitionCount);
+        this.token = given != null ? given : FeedToken.atStart(filterHash, partitionCount);
     }
 
     /** Returns the start, which is valid once {@link #resolve} has returned {@code DONE}. */
@@ -72,7 +80,7 @@ final class FeedStartResolver {
      * @throws RefusedException if the token has diverged, or a leader is unavailable
      */
     Outcome resolve(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
-        if (arguments.token() == null) {
+        if (!resumes) {
             return locate(reader) ? Outcome.DONE : Outcome.UNFINISHED;
         }
         long[] ends = session.readWatermarks(reader, node.partitioning());
@@ -177,7 +185,7 @@ final class FeedStartResolver {
     /** Sets the positions of a new token; returns false if a search is unfinished. */
     private boolean locate(EventReader reader) throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
-        if (searchFrom == 0 && arguments.from() instanceof Start.AtTime(long millis)) {
+        if (searchFrom == 0 && from instanceof Start.AtTime(long millis)) {
             reader.prefetch(
                     unresolved()
                             .mapToObj(id -> new PartitionScan(id, searchRange(millis), ends[id])),
@@ -186,7 +194,7 @@ final class FeedStartResolver {
         }
         for (; resolved < token.partitionCount(); resolved++) {
             long position =
-                    switch (arguments.from()) {
+                    switch (from) {
                         case Start.At(long sequence) -> sequence;
                         case Start.Latest _ -> reader.jumps(resolved).skipBackward(ends[resolved]);
                         case Start.AtTime(long millis) ->

@@ -14,6 +14,7 @@ import io.sierra.consumers.groups.delivery.RetryWindow;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.FilterOptions;
+import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.consumers.groups.state.GroupPartitionState;
 import io.sierra.consumers.groups.state.PartitionAck;
 import io.sierra.consumers.groups.state.PollingGroupMember;
@@ -26,8 +27,8 @@ import io.sierra.consumers.monitoring.FeedConsumerRegistry.MemberKey;
 import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.consumers.subscription.SubscriptionManager;
 import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.ArgumentCursor;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.concurrent.Published;
@@ -37,7 +38,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
@@ -57,6 +57,23 @@ final class PollingMember extends AbstractGroupMember
         implements PollingGroupMember, FeedConsumerRegistry.GroupPoller {
     /** A poll's claim on a member. {@code resume} makes the poll read again. */
     record Poller(FeedConsumerStatus.Origin origin, Runnable resume) {}
+
+    /**
+     * What the joining poll asks of its group.
+     *
+     * @param subscription the closest EPSUB, which is how a group sees a member
+     * @param maxDeliveries the delivery limit of a new group; 0 for none
+     * @param ack the token to acknowledge, or null
+     */
+    public record JoinRequest(
+            MemberKey key,
+            SubscribePartitions subscription,
+            GroupFilter filter,
+            FilterOptions filterOptions,
+            int maxDeliveries,
+            @Nullable GroupAckToken ack,
+            List<Rejection> rejections,
+            StreamHoldRequest holds) {}
 
     /** The heap of a hold with the longest stream id. */
     private static final long HOLD_BYTES = 640;
@@ -113,36 +130,35 @@ final class PollingMember extends AbstractGroupMember
 
     /** Creates a member for a poll, which must then {@link #join}. */
     PollingMember(
-            FeedArguments arguments,
+            JoinRequest request,
             Poller poller,
             GroupManager groups,
             SubscriptionManager subscriptions,
             FeedConsumerRegistry registry,
             PageLimit limit,
-            RequiredStreams required) {
+            @Nullable RequiredStreams required) {
         super(
-                Objects.requireNonNull(arguments.member()).group(),
+                request.key().group(),
                 groups,
                 subscriptions,
-                arguments.asSubscription(),
-                arguments.groupFilter());
-        this.key = Objects.requireNonNull(arguments.member());
+                request.subscription(),
+                request.filter());
+        this.key = request.key();
         this.id =
                 new UUID(
                         PollingGroupMember.idPrefixOf(key.consumer()),
                         UUID.randomUUID().getLeastSignificantBits());
         this.registry = registry;
         this.node = groups.node();
-        this.from = arguments.from();
-        // The LEAVE after a failed first poll must not create the group beyond the gap either.
-        this.required = arguments.isComplete() || arguments.leaves() ? required : null;
-        this.initialMaxDeliveries = arguments.maxDeliveries();
-        this.filterOptions = arguments.filterOptions();
+        this.from = request.subscription().otherwise();
+        this.required = required;
+        this.initialMaxDeliveries = request.maxDeliveries();
+        this.filterOptions = request.filterOptions();
         this.maxPageEvents = limit.bytes() / FeedEventHeader.FIXED_BYTES;
-        this.inherited = arguments.ack();
-        this.rejections = arguments.rejections();
+        this.inherited = request.ack();
+        this.rejections = request.rejections();
         this.poller = poller;
-        hold(arguments.holds());
+        hold(request.holds());
         if (inherited != null && inherited.pace().window() > 0) {
             retryLimit = RetryWindow.limitAfter(inherited.streams().size());
             isRetryTurn = inherited.pace().isRetryTurn();
@@ -211,7 +227,7 @@ final class PollingMember extends AbstractGroupMember
                     ? tracker.reject(rejected)
                     : null;
         } catch (IllegalArgumentException e) {
-            throw ArgumentCursor.invalidArgument(String.valueOf(e.getMessage()));
+            throw new RefusedException(new Failure.InvalidArgument(String.valueOf(e.getMessage())));
         }
     }
 
@@ -344,7 +360,7 @@ final class PollingMember extends AbstractGroupMember
     public @Nullable Acknowledgement acknowledgementFor(
             ConsumerGroup group, FilterOptions options) {
         int filterHash =
-                FeedArguments.filterHashOf(
+                FeedFilters.hashOf(
                         group.filter().names().stream().map(name -> name.getBytes(UTF_8)).toList(),
                         group.filter().prefixes(),
                         options.hasErasures());

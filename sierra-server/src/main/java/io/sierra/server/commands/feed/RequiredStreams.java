@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.consumer.StreamPrefixes;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.User;
 import io.sierra.storage.erase.DisposableStreams;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.Tombstone;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param limits null if the user may read all streams
  */
-record RequiredStreams(StreamPrefixes prefixes, @Nullable User limits) {
+record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams limits) {
     boolean contain(StreamId stream) {
         return prefixes.match(stream.toString())
                 && !DisposableStreams.contain(stream)

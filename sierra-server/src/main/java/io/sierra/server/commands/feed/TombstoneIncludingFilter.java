@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.StreamPrefixes;
-import io.sierra.server.access.User;
 import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.resp.RefusedException;
 import io.sierra.storage.erase.Expiry;
@@ -29,7 +28,8 @@ final class TombstoneIncludingFilter implements EventFilter {
     private final StreamPrefixes prefixes;
 
     /** Creates the filter for a user, who needs no access to the tombstones of other streams. */
-    TombstoneIncludingFilter(EventFilter events, List<byte[]> prefixes, @Nullable User limits) {
+    TombstoneIncludingFilter(
+            EventFilter events, List<byte[]> prefixes, @Nullable ReadableStreams limits) {
         if (limits != null && !prefixes.stream().allMatch(limits::seesAllWith)) {
             throw new RefusedException(
                     "NOPERM ERASURES needs permission to read all streams that match STREAMPREFIX");

@@ -142,7 +142,7 @@ final class CompletenessGuardTest {
                             filter,
                             new PageLimit(2, 1 << 20),
                             session,
-                            new FeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
+                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
             merger.guardWith(new CompletenessGuard(reader, required, session));
             FeedPage page =
                     merger.merge(token, new long[] {reader.watermark(0)}, PrefetchedPage.NONE);

@@ -126,7 +126,7 @@ final class FeedPauseTest {
                             filter,
                             new PageLimit(count, 1 << 20),
                             keepsSession ? session : new FeedReadCache(),
-                            new FeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
+                            new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3));
             FeedPage page =
                     ReaderPoolGuard.call(() -> merger.merge(start, ends, PrefetchedPage.NONE));
             token = page.token();

@@ -330,7 +330,7 @@ final class IndexedFeedTest {
     }
 
     private static FeedEventEncoder newEncoder() {
-        return new FeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3);
+        return new RespFeedEventEncoder(EventReplyFormat.JSON, RespVersion.RESP3);
     }
 
     private <T> T pick(List<T> choices) {

@@ -1,0 +1,62 @@
+package io.sierra.server.commands.feed;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.sierra.server.commands.EventJsonEncoder;
+import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.EventReplyFormat;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventView;
+import java.util.Arrays;
+
+/** Encodes the events of an {@code EFEED} reply as RESP maps, arrays or JSON. Not thread-safe. */
+public final class RespFeedEventEncoder extends FeedEventEncoder {
+    private final EventReplyFormat fields;
+    private final ByteBuf scratch = Unpooled.buffer(0);
+    private final RespWriter scratchWriter;
+    private long escapeBytes;
+
+    public RespFeedEventEncoder(EventReplyFormat fields, RespVersion version) {
+        this(fields, version, /* partitionCount= */ 1);
+    }
+
+    RespFeedEventEncoder(EventReplyFormat fields, RespVersion version, int partitionCount) {
+        super(partitionCount);
+        this.fields = fields;
+        this.scratchWriter = new RespWriter(scratch, version);
+    }
+
+    /** Writes an event of any size. */
+    static void write(EventView event, EventReplyFormat fields, RespWriter writer) {
+        if (fields.isJson()) {
+            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
+        } else {
+            EventReplies.event(event, fields, writer);
+        }
+    }
+
+    @Override
+    protected byte[] encode(EventView event) {
+        ByteBuf encoded;
+        if (fields.isJson()) {
+            EventJsonEncoder json = EventJsonEncoder.ofThread();
+            encoded = json.event(event, scratchWriter).bytes();
+            escapeBytes = json.lastEscapeBytes();
+        } else {
+            encoded = scratch.clear();
+            EventReplies.event(event, fields, scratchWriter);
+        }
+        return Arrays.copyOf(encoded.array(), encoded.writerIndex());
+    }
+
+    @Override
+    protected void skip(EventView event) {
+        escapeBytes = fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0;
+    }
+
+    @Override
+    protected long lastEscapeBytes() {
+        return escapeBytes;
+    }
+}
