@@ -1,8 +1,8 @@
 package io.sierra.server.access;
 
+import io.sierra.consumers.feed.ReadableStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreams;
-import io.sierra.server.commands.feed.ReadableStreams;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.sierra.consumers.subscription.StalenessGuard;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ConsumerPosition;
+import io.sierra.server.resp.DivergenceErrors;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.SequenceJumps;

@@ -1,6 +1,7 @@
 package io.sierra.server.commands;
 
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.id.StreamId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.consumers.subscription.EventFilter;
-import io.sierra.server.commands.EventFilterFactory;
+import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.FilteringEventVisitor;

@@ -2,6 +2,12 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.status.NodeAvailability;
+import io.sierra.consumers.feed.CompletenessGuard;
+import io.sierra.consumers.feed.FeedMerger;
+import io.sierra.consumers.feed.FeedPage;
+import io.sierra.consumers.feed.FeedReadCache;
+import io.sierra.consumers.feed.PageLimit;
+import io.sierra.consumers.feed.RequiredStreams;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.MultiPartitionLongPoll;
 import io.sierra.consumers.subscription.SubscriptionManager;

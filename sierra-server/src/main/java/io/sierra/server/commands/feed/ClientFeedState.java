@@ -1,5 +1,7 @@
 package io.sierra.server.commands.feed;
 
+import io.sierra.consumers.feed.FeedReadCache;
+import io.sierra.consumers.feed.PrefetchedPage;
 import io.sierra.consumers.groups.state.FilterOptions;
 import io.sierra.consumers.groups.state.GroupFilter;
 import io.sierra.protocol.reply.Failure;

@@ -2,6 +2,9 @@ package io.sierra.server.commands.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.consumers.feed.FeedFilters;
+import io.sierra.consumers.feed.GroupAckToken;
+import io.sierra.consumers.feed.PollingMember;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
 import io.sierra.consumers.groups.state.FilterOptions;
 import io.sierra.consumers.groups.state.GroupFilter;

@@ -3,6 +3,8 @@ package io.sierra.server.commands.feed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
+import io.sierra.consumers.feed.FeedEventHeader;
+import io.sierra.consumers.feed.FeedPage;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.server.resp.EventReplyFormat;
 import io.sierra.server.resp.ReplyKey;

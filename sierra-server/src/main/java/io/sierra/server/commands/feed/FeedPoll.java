@@ -1,5 +1,12 @@
 package io.sierra.server.commands.feed;
 
+import io.sierra.consumers.feed.CompletenessGuard;
+import io.sierra.consumers.feed.ExpiredEventDetector;
+import io.sierra.consumers.feed.FeedBarrier;
+import io.sierra.consumers.feed.FeedMerger;
+import io.sierra.consumers.feed.FeedPage;
+import io.sierra.consumers.feed.FeedStartResolver;
+import io.sierra.consumers.feed.PrefetchedPage;
 import io.sierra.consumers.monitoring.FeedConsumerStatus;
 import io.sierra.consumers.monitoring.NamedFeedConsumers;
 import io.sierra.consumers.subscription.EventFilter;

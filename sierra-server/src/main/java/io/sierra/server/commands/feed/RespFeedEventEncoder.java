@@ -2,6 +2,7 @@ package io.sierra.server.commands.feed;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.sierra.consumers.feed.FeedEventEncoder;
 import io.sierra.server.commands.EventJsonEncoder;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.EventReplyFormat;

@@ -2,6 +2,7 @@ package io.sierra.server.commands.subscriptions;
 
 import io.sierra.consumers.groups.GroupException;
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
@@ -10,7 +11,6 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.ClientCommandState;
 import io.sierra.server.commands.CommandDispatcher;
-import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.commands.push.DefaultPushFormat;
 import io.sierra.server.commands.push.PushFormat;

@@ -1,11 +1,11 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.id.PartitionKeyRule;
 import io.sierra.protocol.id.TextExcerpt;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.commands.push.ChannelName;
 import io.sierra.server.commands.push.ChannelNameWriter;
 import io.sierra.server.commands.push.PushFormat;

@@ -1,11 +1,11 @@
 package io.sierra.server.commands.subscriptions;
 
 import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.server.commands.EventFilterFactory;
 import io.sierra.server.state.InternalStateStreams;
 import io.sierra.storage.read.EventView;
 import java.util.List;

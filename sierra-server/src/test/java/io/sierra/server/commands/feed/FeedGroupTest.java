@@ -7,6 +7,7 @@ import static io.sierra.server.commands.feed.GroupConsumer.members;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.consumers.feed.GroupAckToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;

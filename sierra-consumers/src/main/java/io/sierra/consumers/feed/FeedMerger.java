@@ -1,0 +1,280 @@
+package io.sierra.consumers.feed;
+
+import io.sierra.consumers.subscription.EventFilter;
+import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.server.resp.RefusedException;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.PartitionScan;
+import io.sierra.storage.read.ScanSkipBudget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.stream.IntStream;
+import org.agrona.collections.Int2ObjectHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the events of all partitions by time, a transaction at a time, to choose the events of one
+ * {@code EFEED} reply. It keeps event headers and a bounded number of encoded events, so its memory
+ * does not depend on the size of the events.
+ */
+final class FeedMerger {
+    /** A page ends after skipping this many events, which bounds the time that it takes. */
+    private static final int MAX_SKIPPED_EVENTS = 10_000;
+
+    private static final long MAX_SKIPPED_BYTES = 64L << 20;
+
+    private static final Comparator<PartitionCursor> BY_TIME =
+            (a, b) ->
+                    a.sortTime() == b.sortTime()
+                            ? Integer.compare(a.partitionId(), b.partitionId())
+                            : Long.compare(a.sortTime(), b.sortTime());
+
+    private final EventReader reader;
+    private final EventFilter filter;
+    private final PageLimit limit;
+    private final FeedReadCache session;
+
+    private final List<FeedPage.Entry> events = new ArrayList<>();
+
+    /** By partition id, the last event that the page has passed. */
+    private final Int2ObjectHashMap<FeedEventHeader> passed = new Int2ObjectHashMap<>();
+
+    private final FeedEventEncoder encoder;
+    private final PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
+    private long bytes;
+
+    /** The limit after the first transaction. */
+    private PageLimit laterLimit;
+
+    /** The events that the page has before the merged events. */
+    private long precedingEvents;
+
+    private int skippedEvents;
+    private long skippedBytes;
+
+    /** Not null if the page ends at a gap that it must not pass. */
+    private @Nullable String gapError;
+
+    private final SequenceGapTracker gaps;
+    private final ScanSkipBudget skips = new ScanSkipBudget();
+
+    FeedMerger(
+            EventReader reader,
+            EventFilter filter,
+            PageLimit limit,
+            FeedReadCache session,
+            FeedEventEncoder encoder) {
+        this.encoder = encoder;
+        this.reader = reader;
+        this.filter = filter;
+        this.limit = limit;
+        this.laterLimit = limit;
+        this.session = session;
+        this.gaps = new SequenceGapTracker(reader, session, filter.query());
+    }
+
+    /** Makes the page end before the first gap that the guard rejects. */
+    void guardWith(CompletenessGuard guard) {
+        gaps.guardWith(guard);
+    }
+
+    /**
+     * After {@link #merge}, fails a poll that has no events to return before a rejected gap.
+     *
+     * @throws RefusedException if the page ends at such a gap
+     */
+    void failAtGap() {
+        if (gapError != null) {
+            throw new RefusedException(gapError);
+        }
+    }
+
+    /**
+     * Returns the page after a token. Call only once.
+     *
+     * @param ends by partition id, the exclusive end to read up to
+     * @param prepared must have been read with the same filter, permissions and encoding
+     */
+    FeedPage merge(FeedToken start, long[] ends, PrefetchedPage prepared) throws IOException {
+        open(start, ends, prepared);
+        boolean endsInGaps = takeTransactions() && skips.isSpent();
+        FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
+        passed.forEach((partitionId, last) -> {
+            token.next()[partitionId] = last.sequence() + 1;
+            token.hashes()[partitionId] = last.hash();
+        });
+        if (endsInGaps) {
+            passGaps(token);
+        }
+        return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
+    }
+
+    /**
+     * Fills the page; returns false if the last transaction did not fit or follows a rejected gap.
+     */
+    private boolean takeTransactions() throws IOException {
+        boolean isFull = false;
+        while (!isFull && !heads.isEmpty() && !heads.element().isPaused()) {
+            PartitionCursor cursor = heads.remove();
+            if (cursor.isSortTimeCached()) {
+                if (cursor.peek() != null || cursor.isPaused()) {
+                    requeue(cursor);
+                }
+            } else if (!endsAtGap(cursor) && takeTransaction(cursor)) {
+                requeue(cursor);
+                isFull =
+                        skippedEvents >= MAX_SKIPPED_EVENTS
+                                || skippedBytes >= MAX_SKIPPED_BYTES
+                                || skips.isSpent();
+            } else {
+                heads.add(cursor);
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean endsAtGap(PartitionCursor cursor) throws IOException {
+        gapError = cursor.gapError();
+        return gapError != null;
+    }
+
+    /** Moves a token past the gaps that were read, so that the next page gets further. */
+    private void passGaps(FeedToken token) throws IOException {
+        List<Integer> moved = new ArrayList<>();
+        for (PartitionCursor cursor : heads) {
+            if (cursor.gapError() == null && cursor.passGaps()) {
+                token.next()[cursor.partitionId()] = cursor.position();
+                moved.add(cursor.partitionId());
+            }
+        }
+        if (moved.isEmpty() && !heads.isEmpty() && heads.element().isPaused()) {
+            gapError = heads.element().gapError();
+        }
+        FeedEventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
+        for (int id : moved) {
+            token.hashes()[id] = FeedEventHeader.hashBefore(reader, id, token.next()[id]);
+        }
+    }
+
+    /** Accounts for the events that begin the page. */
+    void startAfter(PageLimit used) {
+        precedingEvents = used.events();
+        bytes = used.bytes();
+    }
+
+    private long pageEvents() {
+        return precedingEvents + events.size();
+    }
+
+    /** Leaves room for other events, unless that would split a transaction. */
+    void reserve(long count) {
+        if (count > 0) {
+            laterLimit = new PageLimit(limit.events() - count, limit.bytes() / 2);
+        }
+    }
+
+    /** After {@link #merge}, returns the room that the page has left. */
+    PageLimit room() {
+        return new PageLimit(limit.events() - pageEvents(), limit.bytes() - bytes);
+    }
+
+    /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
+    @Nullable PrefetchedPage remainder() {
+        encoder.reset();
+        heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
+        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()
+                ? new PrefetchedPage(heads, encoder.heapBytes(), reader.handOverPrefetched())
+                : null;
+    }
+
+    private void open(FeedToken start, long[] watermarks, PrefetchedPage prepared)
+            throws IOException {
+        long[] next = start.next();
+        long[] ends = watermarks.clone();
+        IntStream.Builder behind = IntStream.builder();
+        for (int id = 0; id < next.length; id++) {
+            if (next[id] < ends[id]) { // a partition that ends with a jump may need no read
+                ends[id] = reader.jumps(id).skipBackward(ends[id]);
+                behind.add(id);
+            }
+        }
+        int[] active = behind.build().filter(id -> next[id] < ends[id]).toArray();
+        reader.prefetch(
+                IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),
+                limit.dividedBy(1).events(),
+                gaps.query());
+        for (int id : active) {
+            PageLimit share = limit.dividedBy(active.length);
+            PartitionMergeTimeResolver lookahead = session.lookahead(id);
+            PartitionCursor cursor =
+                    new PartitionCursor(
+                            id, next[id], ends[id], reader, filter, lookahead, share, encoder, gaps,
+                            skips);
+            prepared.handOverTo(cursor);
+            requeue(cursor);
+        }
+    }
+
+    private void requeue(PartitionCursor cursor) throws IOException {
+        if (cursor.updateSortTime()) {
+            heads.add(cursor);
+        } else {
+            session.onCaughtUp(cursor.partitionId());
+        }
+    }
+
+    /**
+     * Adds the next transaction of a partition; returns false if the page is full. A transaction
+     * that does not fit is left for the next page, unless this page would then be empty.
+     */
+    private boolean takeTransaction(PartitionCursor cursor) throws IOException {
+        int countBefore = events.size();
+        long bytesBefore = bytes;
+        boolean isFirst = pageEvents() == 0;
+        FeedEventHeader first = Objects.requireNonNull(cursor.peek()).header();
+        SequenceGapTracker.Range found = null;
+        boolean followsSkip = false;
+        boolean fits = true;
+        for (PartitionCursor.Step next = cursor.peek();
+                next != null && next.header().isInTransactionOf(first) && cursor.gapError() == null;
+                next = cursor.peek()) {
+            fits = tryAdd(cursor.partitionId(), next, isFirst ? limit : laterLimit);
+            if (!fits) {
+                break;
+            }
+            found = SequenceGapTracker.Range.join(found, next.gaps());
+            followsSkip |= next.followsSkip();
+            cursor.advance();
+        }
+        if (!fits && !isFirst) {
+            events.subList(countBefore, events.size()).clear();
+            bytes = bytesBefore;
+        } else {
+            passed.put(cursor.partitionId(), Objects.requireNonNull(cursor.last()));
+            gaps.onPassed(cursor.partitionId(), found, followsSkip);
+        }
+        return fits;
+    }
+
+    private boolean tryAdd(int partitionId, PartitionCursor.Step step, PageLimit size) {
+        FeedEventHeader event = step.header();
+        if (!event.isSelected()) {
+            skippedEvents++;
+            skippedBytes += event.sizeBytes();
+            return true;
+        }
+        bytes += event.sizeBytes();
+        if (pageEvents() > 0 && (pageEvents() >= size.events() || bytes > size.bytes())) {
+            return false;
+        }
+        events.add(
+                new FeedPage.Entry(
+                        partitionId, event.sequence(), step.encoded(), /* isRetry= */ false));
+        return true;
+    }
+}

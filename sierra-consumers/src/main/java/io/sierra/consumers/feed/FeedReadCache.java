@@ -1,0 +1,103 @@
+package io.sierra.consumers.feed;
+
+import io.sierra.protocol.consumer.FeedToken;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.read.EventReader;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A per-connection cache of what the last {@code EFEED} request read from the partitions, so that
+ * the next request need not read it again. It never changes a result. Only the connection's current
+ * poll uses it.
+ */
+final class FeedReadCache {
+    private static final int TOKEN_BYTES_PER_PARTITION = Long.BYTES + Integer.BYTES;
+    private static final int LOOKAHEAD_BYTES = 250;
+
+    /** By partition id; only partitions with a backlog have an entry. */
+    private final Map<Integer, PartitionMergeTimeResolver> lookaheads = new HashMap<>();
+
+    /** By partition id; only partitions in which a page had a gap have an entry. */
+    private final Map<Integer, ExpiredEventDetector> detectors = new HashMap<>();
+
+    /** Like {@link #detectors}, for polls with COMPLETE. */
+    private final Map<Integer, RequiredExpiryFinder> expiryFinders = new HashMap<>();
+
+    private @Nullable FeedToken lastToken;
+    private long[] lastWatermarks = {};
+
+    static long sizeOfToken(int partitionCount) {
+        return (long) TOKEN_BYTES_PER_PARTITION * partitionCount;
+    }
+
+    /**
+     * Returns true if the last reply had the same position and hash for a partition. An idle
+     * partition, whose last event may be in cold storage, is therefore not read for each poll.
+     */
+    boolean isVerified(FeedToken token, int partitionId) {
+        FeedToken last = lastToken;
+        return last != null
+                && last.next()[partitionId] == token.next()[partitionId]
+                && last.hashes()[partitionId] == token.hashes()[partitionId];
+    }
+
+    /** Returns true if the last reply had the same positions and hashes for all partitions. */
+    boolean isVerified(FeedToken token) {
+        FeedToken last = lastToken;
+        return last != null
+                && Arrays.equals(last.next(), token.next())
+                && Arrays.equals(last.hashes(), token.hashes());
+    }
+
+    /** Reads the watermarks of all partitions. The caller must not change the result. */
+    long[] readWatermarks(EventReader reader, Partitioning partitioning) {
+        lastWatermarks = reader.watermarks(partitioning);
+        return lastWatermarks;
+    }
+
+    /** Returns the last result of {@link #readWatermarks} in the current poll; else none. */
+    long[] lastWatermarks() {
+        return lastWatermarks;
+    }
+
+    void onReply(FeedToken token) {
+        lastToken = token;
+    }
+
+    PartitionMergeTimeResolver lookahead(int partitionId) {
+        return lookaheads.computeIfAbsent(partitionId, PartitionMergeTimeResolver::new);
+    }
+
+    ExpiredEventDetector detector(int partitionId) {
+        return detectors.computeIfAbsent(partitionId, ExpiredEventDetector::new);
+    }
+
+    RequiredExpiryFinder expiryFinder(int partitionId, RequiredStreams required) {
+        RequiredExpiryFinder finder = expiryFinders.get(partitionId);
+        if (finder == null || !finder.isFor(required)) {
+            finder = new RequiredExpiryFinder(partitionId, required);
+            expiryFinders.put(partitionId, finder);
+        }
+        return finder;
+    }
+
+    void onCaughtUp(int partitionId) {
+        lookaheads.remove(partitionId);
+    }
+
+    /** Drops what only the current poll needs. */
+    void onPollEnded() {
+        lastWatermarks = new long[0];
+    }
+
+    /** Returns the approximate memory use between two polls. */
+    long sizeBytes() {
+        FeedToken last = lastToken;
+        return (long) LOOKAHEAD_BYTES
+                        * (lookaheads.size() + detectors.size() + expiryFinders.size())
+                + (last == null ? 0 : sizeOfToken(last.partitionCount()));
+    }
+}
