@@ -13,7 +13,8 @@ import org.apache.kafka.connect.errors.ConnectException;
  * One page of events from the store's feed ({@code EFEED}), with the token from which the next page
  * continues.
  */
-record FeedPage(List<FeedEvent> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
+public record FeedPage(
+        List<FeedEvent> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
     private static final RespValue TRUE = new RespValue.Bool(true);
 
     /** A half-open range of sequences that a page passes without returning an event. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps one page of {@code EFEED … COMPLETE} from passing expired events of the {@link
  * RequiredStreams}, or lost events, whose streams are unknown. It reads only when there is a gap.
  */
-final class CompletenessGuard {
+public final class CompletenessGuard {
     /** A search for lost events also covers this many sequences, to save one read for each gap. */
     private static final int LOSS_LOOKAHEAD = 1_024;
 
@@ -29,7 +29,7 @@ final class CompletenessGuard {
     /** By partition id, the last search for lost events. A page meets gaps in ascending order. */
     private final Map<Integer, ExpiredRange> lossSearches = new HashMap<>();
 
-    CompletenessGuard(EventReader reader, RequiredStreams required, FeedReadCache session) {
+    public CompletenessGuard(EventReader reader, RequiredStreams required, FeedReadCache session) {
         this.reader = reader;
         this.required = required;
         this.session = session;
@@ -66,7 +66,7 @@ final class CompletenessGuard {
      *
      * @throws RefusedException if an event that waits for its redelivery no longer exists
      */
-    void checkRetries(List<PossibleGap> gaps) throws IOException {
+    public void checkRetries(List<PossibleGap> gaps) throws IOException {
         for (PossibleGap gap : gaps) {
             StreamId stream = StreamId.of(gap.stream());
             if (!required.contain(stream)) {
@@ -104,7 +104,7 @@ final class CompletenessGuard {
      *
      * @throws RefusedException if a start by time lies after expired events of that time or later
      */
-    static void checkStart(
+    public static void checkStart(
             Start from, long[] positions, RequiredStreams required, EventReader reader)
             throws IOException {
         Tombstone tombstone =
@@ -120,7 +120,7 @@ final class CompletenessGuard {
         }
     }
 
-    static boolean hasCaused(RefusedException refusal) {
+    public static boolean hasCaused(RefusedException refusal) {
         return refusal.text().startsWith("EXPIRED ");
     }
 

@@ -18,7 +18,7 @@ import java.util.Map;
  * all of them fit, new events fill the page, including those of the same streams, so that these
  * streams catch up with their partitions once the page is acknowledged. Use one instance per page.
  */
-final class EventRedeliveryCollector implements RetryReader.Sink {
+public final class EventRedeliveryCollector implements RetryReader.Sink {
     private record TimedEntry(FeedPage.Entry entry, long nanos) {}
 
     private record StreamKey(int partitionId, String stream) {}
@@ -33,7 +33,7 @@ final class EventRedeliveryCollector implements RetryReader.Sink {
     private RetryReader.Batch batch = RetryReader.Batch.EMPTY;
     private long bytes;
 
-    EventRedeliveryCollector(FeedEventEncoder encoder, long maxBytes) {
+    public EventRedeliveryCollector(FeedEventEncoder encoder, long maxBytes) {
         this.encoder = encoder;
         this.maxBytes = maxBytes;
     }
@@ -59,22 +59,22 @@ final class EventRedeliveryCollector implements RetryReader.Sink {
     }
 
     /** Takes the result of the reader that has added the events. */
-    void onRead(RetryReader.Batch result) {
+    public void onRead(RetryReader.Batch result) {
         batch = result;
     }
 
     /** Returns the part of the page that these events use. */
-    PageLimit size() {
+    public PageLimit size() {
         return new PageLimit(entries.size(), bytes);
     }
 
     /** Returns false if a released stream could not rejoin its partition after new events. */
-    boolean allowsNewEvents() {
+    public boolean allowsNewEvents() {
         return batch.skipped().isEmpty() && (entries.isEmpty() || !batch.hasMore());
     }
 
     /** Returns true if a new event continues one of the released streams. */
-    boolean isContinuedBy(EventView event) {
+    public boolean isContinuedBy(EventView event) {
         return !lastEvents.isEmpty() && lastEvents.containsKey(keyOf(event));
     }
 
@@ -83,7 +83,7 @@ final class EventRedeliveryCollector implements RetryReader.Sink {
     }
 
     /** Returns the events in the feed's order: by time, and within a partition by sequence. */
-    List<FeedPage.Entry> inFeedOrder() {
+    public List<FeedPage.Entry> inFeedOrder() {
         List<TimedEntry> sorted = new ArrayList<>(entries);
         sorted.sort(Comparator.comparingLong(each -> each.entry.sequence()));
         Map<Integer, Long> latestNanos = new HashMap<>();
@@ -100,7 +100,7 @@ final class EventRedeliveryCollector implements RetryReader.Sink {
      *
      * @param ends by partition id, the position after the page's new events
      */
-    RetryReader.Batch with(RetryReader.Batch retries, long[] ends) {
+    public RetryReader.Batch with(RetryReader.Batch retries, long[] ends) {
         List<RetriedEvent> events = new ArrayList<>(batch.events());
         if (allowsNewEvents()) {
             lastEvents.forEach((key, index) -> {

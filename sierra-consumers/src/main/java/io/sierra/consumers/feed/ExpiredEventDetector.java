@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * the permanent records of what was deleted. A gap that they cannot explain counts as application
  * events.
  */
-final class ExpiredEventDetector {
+public final class ExpiredEventDetector {
     /** After this many application tombstones, all earlier gaps count as application events. */
     private static final int MAX_TOMBSTONES = 256;
 
@@ -112,7 +112,8 @@ final class ExpiredEventDetector {
     /**
      * Returns true if a start by time would have been earlier, had no application event expired.
      */
-    static boolean precede(Start from, long[] positions, EventReader reader) throws IOException {
+    public static boolean precede(Start from, long[] positions, EventReader reader)
+            throws IOException {
         return findBeforeStart(from, positions, reader, (each, _) -> !each.isBookkeeping()) != null;
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The read barrier of one {@code EFEED} request. A page is {@code caught_up}, or empty at the end
  * of the local events, only if it was read after the barrier had passed. Not thread-safe.
  */
-final class FeedBarrier {
+public final class FeedBarrier {
     /**
      * How long a page with events waits before it is sent without {@code caught_up}. Without any
      * wait, a consumer of a busy store would never see that flag.
@@ -24,13 +24,13 @@ final class FeedBarrier {
 
     private @Nullable Long startedNanos;
 
-    FeedBarrier(StalenessGuard guard, ConsumerClock clock) {
+    public FeedBarrier(StalenessGuard guard, ConsumerClock clock) {
         this.barrier = new ConsumerBarrier(guard);
         this.clock = clock;
     }
 
     /** Returns true if a page that is read from now on is current for these partitions. */
-    boolean hasPassed(int[] partitionIds) {
+    public boolean hasPassed(int[] partitionIds) {
         return barrier.hasPassed(partitionIds);
     }
 
@@ -42,7 +42,7 @@ final class FeedBarrier {
      *     caught_up}
      * @throws RefusedException if the page is empty and the barrier has failed
      */
-    boolean holdsBack(int[] partitionIds, boolean hasEvents, Runnable resume) {
+    public boolean holdsBack(int[] partitionIds, boolean hasEvents, Runnable resume) {
         barrier.start(partitionIds, resume);
         long now = clock.nanoTime();
         if (startedNanos == null) {

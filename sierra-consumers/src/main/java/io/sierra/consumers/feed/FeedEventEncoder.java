@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * read, and limits the heap that they take until the reply is complete. The subclass supplies the
  * format. Not thread-safe.
  */
-abstract class FeedEventEncoder {
+public abstract class FeedEventEncoder {
     /** For a larger event, a second read costs little compared with sending the event. */
     private static final int MAX_EVENT_BYTES = 4 << 10;
 
@@ -45,7 +45,7 @@ abstract class FeedEventEncoder {
     }
 
     /** Returns the encoded event, or null if the event must be read again when it is chosen. */
-    byte @Nullable [] tryEncode(EventView event) {
+    public byte @Nullable [] tryEncode(EventView event) {
         if (!hasRoom()
                 || (long) event.metadataLengthBytes() + event.payloadLengthBytes()
                         > MAX_EVENT_BYTES) {
@@ -61,7 +61,7 @@ abstract class FeedEventEncoder {
     protected abstract void skip(EventView event);
 
     /** Returns how much the last event counts against a page's limit beyond its stored size. */
-    protected abstract long lastEscapeBytes();
+    public abstract long lastEscapeBytes();
 
     boolean hasRoom() {
         return leftBytes > 0;
@@ -73,7 +73,7 @@ abstract class FeedEventEncoder {
     }
 
     /** Counts heap that buffered events take or, if negative, have released. */
-    void charge(long bytes) {
+    public void charge(long bytes) {
         leftBytes -= bytes;
     }
 }

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * @param isSelected true if the event passes the filter and the permissions
  * @param isSkippedState true for an undelivered record of users, policies or checkpoints
  */
-record FeedEventHeader(
+public record FeedEventHeader(
         long sequence,
         long timestampNanos,
         long idHigh,
@@ -33,7 +33,7 @@ record FeedEventHeader(
         boolean isSelected,
         boolean isSkippedState) {
     /** Upper bound on the encoded size of an event's fixed-length fields. */
-    static final int FIXED_BYTES = 512;
+    public static final int FIXED_BYTES = 512;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -43,7 +43,7 @@ record FeedEventHeader(
     }
 
     /** Returns the header of an event that the page delivers if it has room. */
-    static FeedEventHeader ofSelected(EventView event, long escapeBytes) {
+    public static FeedEventHeader ofSelected(EventView event, long escapeBytes) {
         return create(event, /* isSelected= */ true, escapeBytes);
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * {@code EFEED} reply. It keeps event headers and a bounded number of encoded events, so its memory
  * does not depend on the size of the events.
  */
-final class FeedMerger {
+public final class FeedMerger {
     /** A page ends after skipping this many events, which bounds the time that it takes. */
     private static final int MAX_SKIPPED_EVENTS = 10_000;
 
@@ -62,7 +62,7 @@ final class FeedMerger {
     private final SequenceGapTracker gaps;
     private final ScanSkipBudget skips = new ScanSkipBudget();
 
-    FeedMerger(
+    public FeedMerger(
             EventReader reader,
             EventFilter filter,
             PageLimit limit,
@@ -78,7 +78,7 @@ final class FeedMerger {
     }
 
     /** Makes the page end before the first gap that the guard rejects. */
-    void guardWith(CompletenessGuard guard) {
+    public void guardWith(CompletenessGuard guard) {
         gaps.guardWith(guard);
     }
 
@@ -87,7 +87,7 @@ final class FeedMerger {
      *
      * @throws RefusedException if the page ends at such a gap
      */
-    void failAtGap() {
+    public void failAtGap() {
         if (gapError != null) {
             throw new RefusedException(gapError);
         }
@@ -99,7 +99,8 @@ final class FeedMerger {
      * @param ends by partition id, the exclusive end to read up to
      * @param prepared must have been read with the same filter, permissions and encoding
      */
-    FeedPage merge(FeedToken start, long[] ends, PrefetchedPage prepared) throws IOException {
+    public FeedPage merge(FeedToken start, long[] ends, PrefetchedPage prepared)
+            throws IOException {
         open(start, ends, prepared);
         boolean endsInGaps = takeTransactions() && skips.isSpent();
         FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
@@ -162,7 +163,7 @@ final class FeedMerger {
     }
 
     /** Accounts for the events that begin the page. */
-    void startAfter(PageLimit used) {
+    public void startAfter(PageLimit used) {
         precedingEvents = used.events();
         bytes = used.bytes();
     }
@@ -172,19 +173,19 @@ final class FeedMerger {
     }
 
     /** Leaves room for other events, unless that would split a transaction. */
-    void reserve(long count) {
+    public void reserve(long count) {
         if (count > 0) {
             laterLimit = new PageLimit(limit.events() - count, limit.bytes() / 2);
         }
     }
 
     /** After {@link #merge}, returns the room that the page has left. */
-    PageLimit room() {
+    public PageLimit room() {
         return new PageLimit(limit.events() - pageEvents(), limit.bytes() - bytes);
     }
 
     /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
-    @Nullable PrefetchedPage remainder() {
+    public @Nullable PrefetchedPage remainder() {
         encoder.reset();
         heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
         return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()

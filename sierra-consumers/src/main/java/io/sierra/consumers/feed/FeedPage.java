@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param isCaughtUp true if the page reaches the end of all partitions
  * @param skipsExpired true if the page passes a sequence whose application event has expired
  */
-record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
+public record FeedPage(
+        List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
     /** An event of the page; {@code encoded} is null if the event must be read again. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Entry(int partitionId, long sequence, byte @Nullable [] encoded, boolean isRetry) {}
+    public record Entry(
+            int partitionId, long sequence, byte @Nullable [] encoded, boolean isRetry) {}
 }

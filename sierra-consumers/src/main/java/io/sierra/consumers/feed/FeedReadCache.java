@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * the next request need not read it again. It never changes a result. Only the connection's current
  * poll uses it.
  */
-final class FeedReadCache {
+public final class FeedReadCache {
     private static final int TOKEN_BYTES_PER_PARTITION = Long.BYTES + Integer.BYTES;
     private static final int LOOKAHEAD_BYTES = 250;
 
@@ -29,7 +29,7 @@ final class FeedReadCache {
     private @Nullable FeedToken lastToken;
     private long[] lastWatermarks = {};
 
-    static long sizeOfToken(int partitionCount) {
+    public static long sizeOfToken(int partitionCount) {
         return (long) TOKEN_BYTES_PER_PARTITION * partitionCount;
     }
 
@@ -45,7 +45,7 @@ final class FeedReadCache {
     }
 
     /** Returns true if the last reply had the same positions and hashes for all partitions. */
-    boolean isVerified(FeedToken token) {
+    public boolean isVerified(FeedToken token) {
         FeedToken last = lastToken;
         return last != null
                 && Arrays.equals(last.next(), token.next())
@@ -53,17 +53,17 @@ final class FeedReadCache {
     }
 
     /** Reads the watermarks of all partitions. The caller must not change the result. */
-    long[] readWatermarks(EventReader reader, Partitioning partitioning) {
+    public long[] readWatermarks(EventReader reader, Partitioning partitioning) {
         lastWatermarks = reader.watermarks(partitioning);
         return lastWatermarks;
     }
 
     /** Returns the last result of {@link #readWatermarks} in the current poll; else none. */
-    long[] lastWatermarks() {
+    public long[] lastWatermarks() {
         return lastWatermarks;
     }
 
-    void onReply(FeedToken token) {
+    public void onReply(FeedToken token) {
         lastToken = token;
     }
 
@@ -89,12 +89,12 @@ final class FeedReadCache {
     }
 
     /** Drops what only the current poll needs. */
-    void onPollEnded() {
+    public void onPollEnded() {
         lastWatermarks = new long[0];
     }
 
     /** Returns the approximate memory use between two polls. */
-    long sizeBytes() {
+    public long sizeBytes() {
         FeedToken last = lastToken;
         return (long) LOOKAHEAD_BYTES
                         * (lookaheads.size() + detectors.size() + expiryFinders.size())

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Determines the partition positions at which an {@code EFEED} request starts. Rejects a resume
  * token that does not match the stored events, as happens after a restore.
  */
-final class FeedStartResolver {
+public final class FeedStartResolver {
     private static final String REMEDY =
             "; the store was restored or replaced. Delete the read model and its token, and rebuild"
                     + " it with an empty token";
@@ -50,7 +50,7 @@ final class FeedStartResolver {
     /**
      * Creates a resolver that resumes at {@code given} or, without a token, starts at {@code from}.
      */
-    FeedStartResolver(
+    public FeedStartResolver(
             @Nullable FeedToken given,
             Start from,
             int filterHash,
@@ -70,7 +70,7 @@ final class FeedStartResolver {
     }
 
     /** Returns the start, which is valid once {@link #resolve} has returned {@code DONE}. */
-    FeedToken token() {
+    public FeedToken token() {
         return token;
     }
 
@@ -79,7 +79,8 @@ final class FeedStartResolver {
      *
      * @throws RefusedException if the token has diverged, or a leader is unavailable
      */
-    Outcome resolve(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
+    public Outcome resolve(EventReader reader, boolean mayWait, Runnable resume)
+            throws IOException {
         if (!resumes) {
             return locate(reader) ? Outcome.DONE : Outcome.UNFINISHED;
         }

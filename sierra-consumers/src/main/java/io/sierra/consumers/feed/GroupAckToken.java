@@ -54,7 +54,7 @@ import java.util.zip.CRC32C;
  * @param cursor the number of events that this member has delivered, including the page
  * @param checkpoints the positions after the page, for a member that replaces this member
  */
-record GroupAckToken(
+public record GroupAckToken(
         int scope,
         UUID member,
         long generation,
@@ -72,7 +72,7 @@ record GroupAckToken(
             List.of(State.HELD, State.RELEASED, State.RESUMING, State.RETRYING, State.DELAYED);
 
     /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
-    record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
+    public record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
 
     /**
      * How a successor continues the retries if the page succeeds; a window of 0 if none are due.
@@ -127,7 +127,7 @@ record GroupAckToken(
         }
     }
 
-    static int scopeOf(MemberKey key, int filterHash) {
+    public static int scopeOf(MemberKey key, int filterHash) {
         byte[] text = (filterHash + "\n" + key.consumer() + "\n" + key.group()).getBytes(UTF_8);
         return checksumOf(text, text.length);
     }
@@ -181,7 +181,7 @@ record GroupAckToken(
                 || checkpoint.hash() == EventHash.UNKNOWN;
     }
 
-    String encode() {
+    public String encode() {
         ByteBuffer out =
                 ByteBuffer.allocate(
                         HEADER_BYTES
@@ -218,7 +218,7 @@ record GroupAckToken(
      *
      * @throws IllegalArgumentException with a message that completes "the token …"
      */
-    static GroupAckToken decode(byte[] text) {
+    public static GroupAckToken decode(byte[] text) {
         ByteBuffer in;
         try {
             in = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));

@@ -23,7 +23,7 @@ import java.util.UUID;
  * @param startsAfterExpired true if the page must report expired events before its start
  * @param isRetryTurn true if the page has only retries, because the last page had no room for one
  */
-record MemberAssignment(
+public record MemberAssignment(
         UUID member,
         Snapshot state,
         long cursor,
@@ -32,34 +32,34 @@ record MemberAssignment(
         RetryQuota retries,
         boolean isRetryTurn) {
     /** Returns the ids of the partitions to read, which exclude the revoked partitions. */
-    Set<Integer> partitionIds() {
+    public Set<Integer> partitionIds() {
         return state.isPaused() ? Set.of() : state.reading().keySet();
     }
 
-    boolean takesNewEvents() {
+    public boolean takesNewEvents() {
         return !state.isFull() && !isRetryTurn;
     }
 
     /** Returns true unless the member is paused, or is about to gain or lose partitions. */
-    boolean isComplete() {
+    public boolean isComplete() {
         return isBalanced && takesNewEvents() && partitionIds().size() == state.positions().size();
     }
 
     /** Returns the acknowledged positions; 0 for the partitions of other members. */
-    FeedToken start(int partitionCount) {
+    public FeedToken start(int partitionCount) {
         FeedToken start = FeedToken.atStart(/* filterHash= */ 0, partitionCount);
         state.positions().forEach((id, next) -> start.next()[id] = next);
         return start;
     }
 
     /** Returns true if a partition's next events may be poison, and must be delivered singly. */
-    boolean hasSuspects(int partitionId) {
+    public boolean hasSuspects(int partitionId) {
         return Objects.requireNonNull(state.positions().get(partitionId))
                 < filterOf(partitionId).suspectsEnd();
     }
 
     /** Returns false for an event of a failed stream. */
-    boolean shouldDeliver(EventView event) {
+    public boolean shouldDeliver(EventView event) {
         return filterOf(event.partitionId()).shouldDeliver(event);
     }
 
@@ -67,7 +67,7 @@ record MemberAssignment(
         return Objects.requireNonNull(state.reading().get(partitionId));
     }
 
-    RetryQuota.Load loadOf(FeedPage newEvents, boolean hasReleasedEvents) {
+    public RetryQuota.Load loadOf(FeedPage newEvents, boolean hasReleasedEvents) {
         if (isRetryTurn || hasReleasedEvents || !newEvents.isCaughtUp()) {
             return RetryQuota.Load.BACKLOG;
         }
@@ -78,7 +78,8 @@ record MemberAssignment(
      * Returns the token that acknowledges a page. The token includes the revoked partitions,
      * because the next poll can reach another node before this node has stored their checkpoints.
      */
-    GroupAckToken tokenOf(FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
+    public GroupAckToken tokenOf(
+            FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
         List<GroupAckToken.StreamCursor> streams = new ArrayList<>();
         state.unstored()
                 .forEach(each ->

@@ -4,8 +4,8 @@ package io.sierra.consumers.feed;
  * The maximum number of events and bytes in one {@code EFEED} reply. A reply exceeds {@code bytes}
  * only if it has a single event.
  */
-record PageLimit(long events, long bytes) {
-    PageLimit withEvents(long count) {
+public record PageLimit(long events, long bytes) {
+    public PageLimit withEvents(long count) {
         return new PageLimit(count, bytes);
     }
 

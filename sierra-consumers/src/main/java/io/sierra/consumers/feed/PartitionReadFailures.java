@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Remembers which partitions a consumer group member has failed to read, for example because of
  * corruption, so that it can continue with its other partitions. Thread-safe.
  */
-final class PartitionReadFailures {
+public final class PartitionReadFailures {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private record Problem(Failure failure, long atNanos) {}
@@ -30,7 +30,7 @@ final class PartitionReadFailures {
     }
 
     /** Reads a page from one partition. */
-    interface Probe {
+    public interface Probe {
         void read(int partitionId) throws IOException;
     }
 
@@ -41,7 +41,7 @@ final class PartitionReadFailures {
     }
 
     /** Like {@link #last}, but returns null once the partition is due for another read. */
-    @Nullable Failure recent(int partitionId) {
+    public @Nullable Failure recent(int partitionId) {
         Problem problem = problems.get(partitionId);
         return problem == null || nanoClock.getAsLong() - problem.atNanos() >= RETRY_NANOS
                 ? null
@@ -49,7 +49,8 @@ final class PartitionReadFailures {
     }
 
     /** Finds the partitions that made a merge fail. Rethrows {@code cause} if there are none. */
-    void isolate(IOException cause, List<Integer> partitionIds, Probe probe) throws IOException {
+    public void isolate(IOException cause, List<Integer> partitionIds, Probe probe)
+            throws IOException {
         if (cause instanceof ReaderPoolGuard.InArchiveException) {
             throw cause;
         }
@@ -73,7 +74,7 @@ final class PartitionReadFailures {
     }
 
     /** Forgets the partitions that a merge has read, and those that the member no longer has. */
-    void onMerged(List<Integer> read, Set<Integer> assigned) {
+    public void onMerged(List<Integer> read, Set<Integer> assigned) {
         problems.keySet().removeIf(id -> read.contains(id) || !assigned.contains(id));
     }
 }

@@ -53,10 +53,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Polls and the group's thread share this object under its lock. Nothing blocks under the lock.
  */
-final class PollingMember extends AbstractGroupMember
+public final class PollingMember extends AbstractGroupMember
         implements PollingGroupMember, FeedConsumerRegistry.GroupPoller {
     /** A poll's claim on a member. {@code resume} makes the poll read again. */
-    record Poller(FeedConsumerStatus.Origin origin, Runnable resume) {}
+    public record Poller(FeedConsumerStatus.Origin origin, Runnable resume) {}
 
     /**
      * What the joining poll asks of its group.
@@ -129,7 +129,7 @@ final class PollingMember extends AbstractGroupMember
     @Published private volatile boolean isBalanced;
 
     /** Creates a member for a poll, which must then {@link #join}. */
-    PollingMember(
+    public PollingMember(
             JoinRequest request,
             Poller poller,
             GroupManager groups,
@@ -167,12 +167,12 @@ final class PollingMember extends AbstractGroupMember
 
     // ---- Called by polls
 
-    PartitionReadFailures readProblems() {
+    public PartitionReadFailures readProblems() {
         return readProblems;
     }
 
     /** Replaces the holds. Must precede the acknowledgement, which frees revoked partitions. */
-    void hold(StreamHoldRequest holds) {
+    public void hold(StreamHoldRequest holds) {
         var _ = tracker.apply(new GroupInstruction.Hold(holds));
     }
 
@@ -181,7 +181,7 @@ final class PollingMember extends AbstractGroupMember
      * poll needs a new member: a page is unacknowledged, the page's partitions have moved, or the
      * consumer has had another member since, or has restarted during a hold.
      */
-    synchronized boolean tryAttach(
+    public synchronized boolean tryAttach(
             Poller next, @Nullable GroupAckToken ack, StreamHoldRequest holds) {
         if (hasEnded || (ack != null && !ack.member().equals(id))) {
             return false;
@@ -220,7 +220,7 @@ final class PollingMember extends AbstractGroupMember
      *
      * @throws RefusedException if that page lacks a rejected event
      */
-    synchronized @Nullable RejectedPage reject(
+    public synchronized @Nullable RejectedPage reject(
             List<Rejection> rejected, @Nullable GroupAckToken ack) {
         try {
             return ack != null && ack.member().equals(id) && ack.cursor() == cursor
@@ -236,7 +236,7 @@ final class PollingMember extends AbstractGroupMember
      *
      * @throws RefusedException if the poll has lost its claim
      */
-    synchronized MemberAssignment assignment(Poller caller) {
+    public synchronized MemberAssignment assignment(Poller caller) {
         requireAttached(caller);
         return new MemberAssignment(
                 id,
@@ -255,7 +255,7 @@ final class PollingMember extends AbstractGroupMember
      * @param only the page's event if it has exactly one; otherwise null
      * @throws RefusedException if the poll has lost its claim
      */
-    synchronized boolean tryRecord(
+    public synchronized boolean tryRecord(
             Poller caller,
             MemberAssignment read,
             FeedPage page,
@@ -289,7 +289,7 @@ final class PollingMember extends AbstractGroupMember
     }
 
     /** Records the end of a poll, from which the member's idle time counts. */
-    synchronized void detach(Poller caller) {
+    public synchronized void detach(Poller caller) {
         if (poller.equals(caller)) {
             poller = new Poller(caller.origin(), () -> {}); // do not retain the poll
             isPolling = false;
@@ -298,7 +298,7 @@ final class PollingMember extends AbstractGroupMember
     }
 
     /** Ends the membership at the consumer's request. */
-    void resign() {
+    public void resign() {
         exclude();
         leave();
     }

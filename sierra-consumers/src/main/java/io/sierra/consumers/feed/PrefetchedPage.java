@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe: the preparing thread starts at the last partition and the request at the first,
  * so an early request shares the work, and waits for at most one local read.
  */
-final class PrefetchedPage {
-    static final PrefetchedPage NONE = new PrefetchedPage(List.of(), 0, null);
+public final class PrefetchedPage {
+    public static final PrefetchedPage NONE = new PrefetchedPage(List.of(), 0, null);
 
     private final Map<Integer, PartitionCursor> cursors = new ConcurrentHashMap<>();
     private final long cursorBytes;
@@ -39,17 +39,17 @@ final class PrefetchedPage {
         this.remoteEvents = remoteEvents;
     }
 
-    long heapBytes() {
+    public long heapBytes() {
         return cursorBytes + (remoteEvents == null ? 0 : Share.PREFETCH_PER_FEED_PAGE.bytes());
     }
 
     /** Returns the reader with the unused events from other nodes, or null if there are none. */
-    @Nullable EventReader remoteEvents() {
+    public @Nullable EventReader remoteEvents() {
         return remoteEvents;
     }
 
     /** Call once, on the thread that has merged the previous page. */
-    void readAhead() {
+    public void readAhead() {
         for (Integer id : cursors.keySet().stream().sorted(Comparator.reverseOrder()).toList()) {
             cursors.computeIfPresent(
                     id,

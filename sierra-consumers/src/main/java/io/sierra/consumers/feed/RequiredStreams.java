@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param limits null if the user may read all streams
  */
-record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams limits) {
+public record RequiredStreams(StreamPrefixes prefixes, @Nullable ReadableStreams limits) {
     boolean contain(StreamId stream) {
         return prefixes.match(stream.toString())
                 && !DisposableStreams.contain(stream)

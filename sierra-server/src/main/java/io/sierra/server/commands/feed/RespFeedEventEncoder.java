@@ -57,7 +57,7 @@ public final class RespFeedEventEncoder extends FeedEventEncoder {
     }
 
     @Override
-    protected long lastEscapeBytes() {
+    public long lastEscapeBytes() {
         return escapeBytes;
     }
 }
