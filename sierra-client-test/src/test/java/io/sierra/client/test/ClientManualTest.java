@@ -211,6 +211,7 @@ class ClientManualTest {
     }
 
     @Test
+    @SystemTest
     void consumerGroupExamples_run() throws IOException {
         try (RealServer server = new RealServer();
                 SierraClient client =

@@ -29,6 +29,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -47,11 +48,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests trimming, against both the in-memory store and a real server. */
 @ParameterizedClass(name = "server: {0}")
-@ValueSource(booleans = {false, true})
+@MethodSource("io.sierra.client.test.StoreUnderTest#kinds")
+@ScaledTest
 @IntegrationTest
 class ClientTrimTest {
     private static final OrderFixture.Event PLACED =

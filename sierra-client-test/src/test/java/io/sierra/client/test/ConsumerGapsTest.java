@@ -20,6 +20,7 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.sql.SQLException;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -41,7 +43,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * against both the in-memory store and a server.
  */
 @ParameterizedClass(name = "server: {0}")
-@ValueSource(booleans = {false, true})
+@MethodSource("io.sierra.client.test.StoreUnderTest#kinds")
+@ScaledTest
 @IntegrationTest
 class ConsumerGapsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

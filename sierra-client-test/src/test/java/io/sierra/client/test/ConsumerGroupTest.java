@@ -139,6 +139,7 @@ class ConsumerGroupTest {
     }
 
     @Test
+    @SystemTest
     void failingEvent_isParkedAfterFiveDeliveries_untilRequeued() {
         Appended bad = append(orders, 1);
         Subscription running =

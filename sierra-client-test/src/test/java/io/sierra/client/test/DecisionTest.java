@@ -27,6 +27,7 @@ import io.sierra.client.UnreadableEventException;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TcpProxy;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,11 +42,12 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests {@code decide} and {@code execute}, against both the in-memory store and a server. */
 @ParameterizedClass(name = "server: {0}")
-@ValueSource(booleans = {false, true})
+@MethodSource("io.sierra.client.test.StoreUnderTest#kinds")
+@ScaledTest
 @IntegrationTest
 class DecisionTest {
     private static final String CHECKING = "checking:{ada}";

@@ -48,7 +48,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that consumers stop when the store's history is replaced, and only then. */
-@ScaledTest
 @IntegrationTest
 class DivergenceTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -217,6 +216,7 @@ class DivergenceTest {
 
     @ParameterizedTest
     @MethodSource("io.sierra.client.test.TestDatabases#kinds")
+    @ScaledTest
     void awaitPast_isFalse_ifAnotherInstanceStoredTheCheckpointBeforeTheRestore(String kind)
             throws Exception {
         DataSource database = TestDatabases.open(kind);
@@ -237,6 +237,7 @@ class DivergenceTest {
 
     @ParameterizedTest
     @MethodSource("io.sierra.client.test.TestDatabases#kinds")
+    @ScaledTest
     void projection_stops_afterStoreHasGrownPastItsCheckpoint(String kind) throws Exception {
         DataSource database = TestDatabases.open(kind);
         Appended backup = place(2);
@@ -257,6 +258,7 @@ class DivergenceTest {
 
     @ParameterizedTest
     @MethodSource("io.sierra.client.test.TestDatabases#kinds")
+    @ScaledTest
     void projection_acceptsPositionsOfOlderClients_andAnchorsThem(String kind) throws Exception {
         DataSource database = TestDatabases.open(kind);
         Appended backup = place(2);

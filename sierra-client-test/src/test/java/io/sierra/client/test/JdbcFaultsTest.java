@@ -3,8 +3,7 @@ package io.sierra.client.test;
 import io.sierra.client.Processor;
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Subscription;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -13,9 +12,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the database fault tests with plain JDBC transactions. */
 @ParameterizedClass(name = "{0}")
-@MethodSource("io.sierra.client.test.TestDatabases#kinds")
-@ScaledTest
-@IntegrationTest
+@MethodSource("io.sierra.client.test.TestDatabases#allKinds")
+@SystemTest
 class JdbcFaultsTest extends AbstractDatabaseFaultsTest {
     JdbcFaultsTest(String kind) throws IOException, SQLException {
         super(kind);

@@ -19,6 +19,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -27,11 +28,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the client with the events and snapshots that the clients of other languages store. */
 @ParameterizedClass(name = "server: {0}")
-@ValueSource(booleans = {false, true})
+@MethodSource("io.sierra.client.test.StoreUnderTest#kinds")
+@ScaledTest
 @IntegrationTest
 class OtherLanguagesTest {
     private static final String STREAM = "order-1";

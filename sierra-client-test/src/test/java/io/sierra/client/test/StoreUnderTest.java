@@ -2,9 +2,12 @@ package io.sierra.client.test;
 
 import io.sierra.client.SierraClient;
 import io.sierra.server.testing.RealServer;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.stream.Stream;
 
 /** An empty store with a client, for tests that run against both kinds of store. */
 final class StoreUnderTest implements AutoCloseable {
@@ -15,6 +18,11 @@ final class StoreUnderTest implements AutoCloseable {
 
     private interface Stopper {
         void stop() throws IOException;
+    }
+
+    /** Returns {@code isReal} for a {@link ScaledTest}: the server only at full scale. */
+    static Stream<Boolean> kinds() {
+        return Stream.of(TestScale.isFull());
     }
 
     StoreUnderTest(boolean isReal) throws IOException {

@@ -39,6 +39,11 @@ public final class TestDatabases {
         return TestScale.isFull() ? servers() : Stream.of("H2");
     }
 
+    /** Returns H2 and the servers, for a system test. */
+    public static Stream<String> allKinds() {
+        return Stream.concat(Stream.of("H2"), servers());
+    }
+
     /** Returns the kinds of database server, or only the one in {@code -Dsierra.database}. */
     public static Stream<String> servers() {
         String chosen = System.getProperty("sierra.database");

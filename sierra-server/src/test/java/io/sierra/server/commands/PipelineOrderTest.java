@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,6 +104,7 @@ class PipelineOrderTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @ValueSource(ints = {0, 1, 2})
     void scan_returnsAPayloadThatALaterCommandErases(int node) throws IOException {
         String scan = request("ESCAN", stream, "+", "-", "COUNT", "1", "PARTITION_KEY", key);

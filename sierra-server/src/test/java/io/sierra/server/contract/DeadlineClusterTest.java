@@ -8,7 +8,6 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.deadline.DeadlineOptions;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests deadlines on three nodes, with a leader whose clock is wrong and a leader that stops. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 class DeadlineClusterTest {
     private static final int ORDERS = 24;
 
@@ -34,7 +33,6 @@ class DeadlineClusterTest {
             List.of(new ShiftedClock(), new ShiftedClock(), new ShiftedClock());
 
     @Test
-    @SystemTest
     void deadlines_fireOnceAndNeverEarly() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             clocks.getFirst().shift(Duration.ofHours(1));

@@ -8,7 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(ExpiredEventReadTest.Stage.class)
 @SuppressWarnings("NullAway.Init") // set before each stage
-@IntegrationTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@SystemTest
 class ExpiredEventReadTest {
     /** More events than one page of a filtered scan examines. */
     private static final int LONG = 12_000;

@@ -8,7 +8,6 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a consumer group keeps working while one of its partitions is corrupt. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 class GroupCorruptionTest {
     private static final String ROTTEN = "this will rot";
     private static final int STREAMS = 100;
@@ -78,7 +77,6 @@ class GroupCorruptionTest {
 
     /** Startup detects corruption in the open segment; in a sealed segment, a read detects it. */
     @ParameterizedTest
-    @SystemTest
     @ValueSource(ints = {0, 300})
     void members_keepConsumingIntactPartitions(int moreKibibytes) throws Exception {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
@@ -170,7 +168,6 @@ class GroupCorruptionTest {
     }
 
     @Test
-    @SystemTest
     void memberOnANodeWithACorruptReplica_receivesEveryStream() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();

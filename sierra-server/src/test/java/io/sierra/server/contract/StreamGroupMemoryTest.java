@@ -10,7 +10,6 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests consumer groups at the limit of the state budget, which is 512 KB unless stated. */
-@IntegrationTest
+@SystemTest
 final class StreamGroupMemoryTest {
     private static final long SMALL = 1 << 20;
     private static final long LARGE = 64 << 20;
@@ -176,7 +175,6 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
-    @SystemTest
     void namesOfMissingStreams_holdNoMemory() throws InterruptedException {
         for (int i = 0; i < 1000; i++) {
             assertThat(call("XACK s" + i + " g 1-0")).isEqualTo(":0");
@@ -291,7 +289,6 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
-    @SystemTest
     void groupsThatHaveShrunk_fitASmallerBudget() throws IOException {
         restart(8 * SMALL);
         add("jobs", 2000);

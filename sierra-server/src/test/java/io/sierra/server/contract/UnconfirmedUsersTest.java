@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests logins and permissions on cluster nodes that may have missed a change of the users. */
+@SystemTest
 final class UnconfirmedUsersTest {
     private static final String OK = "+OK\r\n";
     private static final String UNCONFIRMED = "-" + ClientPermissions.UNCONFIRMED_USERS + "\r\n";
@@ -51,7 +52,6 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
-    @SystemTest
     void lastSurvivor_servesOnlyOperators_untilItReadsLocally() throws Exception {
         try (RealCluster cluster = start(3, "secret");
                 RespClient admin = logIn(cluster, 0, "default", "secret")) {
@@ -130,7 +130,6 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
-    @SystemTest
     void partitionOfUsersIsDown_majorityServesLogins_andItsMinorityChangesNoUser()
             throws Exception {
         try (RealCluster cluster = start(1, "secret")) {
@@ -184,7 +183,6 @@ final class UnconfirmedUsersTest {
     }
 
     @Test
-    @SystemTest
     void storeWithoutLogins_needsNoConfirmation() throws Exception {
         try (RealCluster cluster = start(3, /* password= */ null)) {
             logIn(cluster, 0, "default", "").close();

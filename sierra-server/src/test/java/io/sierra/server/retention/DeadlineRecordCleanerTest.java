@@ -103,6 +103,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void erasure_removesThePayloadFromTheFiles_evenAfterAllEventsHaveExpired(@TempDir Path home)
             throws Exception {
         for (String stream : List.of("kept", "expired", "deleted")) {
@@ -269,6 +270,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void restore_keepsADeadlineThatWasCleanedUpLater_butNotOneThatWasErased(@TempDir Path home)
             throws Exception {
         place("paid");

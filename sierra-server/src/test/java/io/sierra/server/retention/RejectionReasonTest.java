@@ -143,6 +143,7 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void retentionByAge_removesTheReasonsOfExpiredEvents() throws Exception {
         park("t-1", "t-{a}", "t-{a}~");
         calls.ok("EGROUP g FROM LATEST");

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.consumers.groups.ParkedStreamFinder;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests retention policies and trims on a stream that an {@code EPSUB} group has parked. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 class RetentionParkedStreamTest extends AbstractSingleNodeTest {
     /** Appends events, and parks the stream at the last one. */
     private void park(String stream, int version) throws Exception {
@@ -75,7 +74,6 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
 
     /** A prefix tombstone cannot exempt a stream whose name ends with {@code *}. */
     @ParameterizedTest
-    @SystemTest
     @CsvSource({"t-*, t-{a}-größe", "t-*, t-{a}*", "t-{a}-größe, t-{a}-größe"})
     void timePolicy_sparesParkedEventsUntilAcknowledged(String pattern, String stream)
             throws Exception {

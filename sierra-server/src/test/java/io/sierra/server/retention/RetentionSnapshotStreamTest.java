@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.stream.IntStream;
@@ -14,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests retention of snapshot streams, which share a hash tag with their base streams. */
-@IntegrationTest
+@SystemTest
 class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     /** Appends to {@code a} and, under another key in the same partition, to {@code a~}. */
     private String appendUnrelated(int events) throws IOException {
@@ -52,7 +51,6 @@ class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void timePolicy_expiresSnapshots_butNoUnrelatedStream() throws Exception {
         calls.ok("ERETAIN a DAYS 1");
         calls.ok("ERETAIN {b} DAYS 1");
@@ -88,7 +86,6 @@ class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    @SystemTest
     void timePolicy_keepsNewestSnapshot_untilTheStreamIsEmpty() throws Exception {
         calls.ok("ERETAIN {b} DAYS 1");
         calls.append("{b}", 2);

@@ -82,6 +82,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void eventWithFutureTimestamp_expires_andAffectsOnlyEntryIdsOfItsStream() throws Exception {
         long future = clock.millis() + Duration.ofDays(400).toMillis();
         calls.ok("ERETAIN t-* DAYS 1");
@@ -226,6 +227,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"false", "true"})
     void clockJump_pausesExpiryUntilTimeIsConfirmed(boolean isWhileOff) throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
@@ -297,6 +299,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    @SystemTest
     void afterASlowClockIsCorrected_eventAgeCountsFromTheCorrection() throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
         calls.append("t-1", 2);

@@ -8,7 +8,6 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.meta.RestoreStateFile;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests network backups of a partition with a corrupt event, and after its loss is accepted. */
-@IntegrationTest
+@SystemTest
 final class CorruptPartitionBackupTest {
     private static final StoreOptions STORE =
             StoreOptions.defaults()
@@ -67,7 +66,6 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @CsvSource({
         "'', true, true",
         "'', true, false",
@@ -105,7 +103,6 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @CsvSource({"'', true", "'', false", "--take-over, true", "--take-over, false"})
     void erasureAfterAnAcceptedLoss_coversTheCopiesOfLostEvents(String option, boolean losesFirst)
             throws IOException {
@@ -131,7 +128,6 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @CsvSource({"'', ''", "--take-over, ''", "--take-over, --fold-bytes=1"})
     void erasureAfterTheCorruptEvent_isApplied(String first, String later) throws IOException {
         call(
@@ -271,7 +267,6 @@ final class CorruptPartitionBackupTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @ValueSource(strings = {"", "--fold-bytes=1"})
     void takeover_listsUndoneErasures_whichRestoresApplyWithoutTheOlderBackups(String fold)
             throws IOException {

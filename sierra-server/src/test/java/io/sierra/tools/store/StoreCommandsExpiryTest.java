@@ -7,7 +7,7 @@ import io.sierra.protocol.event.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code dump}, {@code restore} and {@code stats} on a store with expired events. */
-@IntegrationTest
+@SystemTest
 final class StoreCommandsExpiryTest {
     @TempDir private Path home;
     private SmallStoreFixture small;

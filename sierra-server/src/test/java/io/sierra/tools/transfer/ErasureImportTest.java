@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests which events the erasures in a file hit. Both stores have one partition, so that other
  * events get the same sequences, and all timestamps precede the erasures.
  */
-@IntegrationTest
+@SystemTest
 final class ErasureImportTest {
     /** How the erasures reach the file. */
     enum Format {

@@ -4,7 +4,6 @@ import static io.sierra.tools.transfer.TransferServerFixture.START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests import and export of streams that were trimmed in the source or in the target. */
-@IntegrationTest
+@SystemTest
 final class ImportAfterTrimTest {
     @TempDir private Path directory;
     private TransferServerFixture source;
@@ -47,7 +46,6 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @ValueSource(booleans = {false, true})
     void repeatedImport_skipsExpiredLines_andAddsNewOnes(boolean isPipe) throws IOException {
         succeeds(importFrom(write("prices", 0, 600), isPipe));
@@ -60,7 +58,6 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    @SystemTest
     void shortPipeWithExpiredEvents_isRejectedAsAWhole() throws IOException {
         String line = "{\"stream\":\"%s\",\"name\":\"E\",\"payload\":1,\"timestamp\":%d}\n";
         Path file =
@@ -81,7 +78,6 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @ValueSource(ints = {10, 601})
     void shortPipeWithABadLine_storesNothing(int goodLines) throws IOException {
         succeeds(importFrom(write("prices", 0, 600), /* isPipe= */ true));
@@ -131,7 +127,6 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    @SystemTest
     void waitingPipe_acceptsARepeatedLine_evenAfterTheLineHasExpired() throws IOException {
         List<String> lines =
                 List.of(
@@ -205,7 +200,6 @@ final class ImportAfterTrimTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @ValueSource(booleans = {false, true})
     void fileOfExpiredEvents_isRejected_evenIfStreamHasNoNewerEvent(boolean hasOlderEvent)
             throws IOException {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the deadlines, snapshots and consumers of a store that is copied a second time. */
-@IntegrationTest
+@SystemTest
 final class SecondCopyStateTest {
     @TempDir private Path directory;
     private TransferServerFixture source;
@@ -202,7 +201,6 @@ final class SecondCopyStateTest {
     }
 
     @Test
-    @SystemTest
     void emptiedStreamWithUnknownTimes_takesNoLineTwice() throws IOException {
         Path file = directory.resolve("lines.jsonl");
         Files.writeString(file, "{\"stream\":\"s\",\"name\":\"E\",\"timestamp\":1700000000000}");

@@ -475,6 +475,7 @@ final class VersionedImportTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @CsvSource({"1a 2b 3c, 0, abc", "1a 2x 3c, 1, ab"})
     @EnabledOnOs({OS.LINUX, OS.MAC})
     void pipe_storesNewStreamsBeforeItEnds(String lines, int exitCode, String stored)

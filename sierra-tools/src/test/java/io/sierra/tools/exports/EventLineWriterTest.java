@@ -7,6 +7,8 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.server.text.JsonValidator;
 import io.sierra.server.text.SimpleJsonRecognizer;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import io.sierra.tools.JsonPayloads;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,11 +26,12 @@ final class EventLineWriterTest {
     private static final byte[] CHARACTERS = "{}[]\",: \\019.-eun\n\t\0\177ö".getBytes(UTF_8);
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 2, 10);
+        return RandomTestSeeds.from(1, TestScale.sampled(2, 10));
     }
 
     /** A generator for characters takes no shortcut, so Jackson checks each payload. */
     @ParameterizedTest
+    @SystemTest
     @MethodSource("seeds")
     void shortcutsForJson_agreeWithTheCompleteChecks(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);

@@ -8,8 +8,6 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,8 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * After any fault of one file, a single server never returns a wrong reply, {@code verify} reports
  * whatever stops the server or a read, and the advice leads back to all events.
  */
-@IntegrationTest
-@SampledTest
+@SystemTest
 final class SingleServerFileFaultTest {
     private final FeatureWorkload workload = new FeatureWorkload();
 
@@ -79,7 +76,6 @@ final class SingleServerFileFaultTest {
 
     /** An earlier release wrote no checksum, so only the log can show the wrong number. */
     @Test
-    @SystemTest
     void progressBeyondTheLastTombstone_doesNotRevealErasedEvents() throws Exception {
         Files.writeString(
                 data.resolve("buckets/00000/erased.json"),

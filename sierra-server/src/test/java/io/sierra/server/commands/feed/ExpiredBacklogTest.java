@@ -9,7 +9,7 @@ import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that read a partition in which 25,000 hidden events separate two events. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SystemTest
 final class ExpiredBacklogTest {
     private static final int EXPIRED = 25_000;
     private static final long LAST = EXPIRED + 1;
