@@ -6,11 +6,12 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +70,7 @@ final class MemoryDirectoryTree {
         }
 
         /** Applies this change, unless it deletes a directory that still has entries. */
-        void applyTo(Map<String, Node> names) {
+        void applyTo(SortedMap<String, Node> names) {
             if (to.isEmpty() && hasEntries(names, from)) return;
             if (movesDirectory()) {
                 for (String path : List.copyOf(names.keySet())) {
@@ -155,11 +156,7 @@ final class MemoryDirectoryTree {
     }
 
     List<String> list(String directory) {
-        return visible.keySet().stream()
-                .filter(path -> DevicePath.parent(path).equals(directory))
-                .map(DevicePath::name)
-                .sorted()
-                .toList();
+        return entriesOf(visible, directory).map(DevicePath::name).toList();
     }
 
     void sync(String directory) throws IOException {
@@ -214,8 +211,15 @@ final class MemoryDirectoryTree {
         if (space.usableBytes() == 0) throw new IOException(path + ": No space left on device");
     }
 
-    private static boolean hasEntries(Map<String, Node> names, String directory) {
-        return names.keySet().stream().anyMatch(path -> DevicePath.parent(path).equals(directory));
+    private static boolean hasEntries(SortedMap<String, Node> names, String directory) {
+        return entriesOf(names, directory).findAny().isPresent();
+    }
+
+    /** Returns the sorted paths of a directory's entries. */
+    private static Stream<String> entriesOf(SortedMap<String, Node> names, String directory) {
+        String prefix = directory.isEmpty() ? "" : directory + "/";
+        return names.subMap(prefix, prefix + Character.MAX_VALUE).keySet().stream()
+                .filter(path -> path.indexOf('/', prefix.length()) < 0);
     }
 
     private void change(DirectoryChange change) {

@@ -78,7 +78,7 @@ final class MemoryFileImage {
 
     synchronized void setSize(long sizeBytes) {
         if (sizeBytes < size) {
-            rememberSectors(sizeBytes, size);
+            rememberSectors(sizeBytes, Math.min(size, zerosFrom));
             truncateSectors(sizeBytes);
             truncatedAt = Math.min(truncatedAt, sizeBytes);
             freeUnitsFrom(MemoryDiskSpace.unitsOf(sizeBytes));
@@ -109,8 +109,8 @@ final class MemoryFileImage {
         size = Math.max(size, end);
         MemorySegment bytes = MemorySegment.ofBuffer(source);
         if (fileOffset >= zerosFrom && isZeros(bytes)) return;
-        markUsed(end);
         rememberSectors(fileOffset, end);
+        markUsed(end);
         for (MemorySegment block : blocks) {
             long length = Math.min(bytes.byteSize(), block.byteSize() - fileOffset);
             if (length > 0) MemorySegment.copy(bytes, 0, block, fileOffset, length);
@@ -272,12 +272,15 @@ final class MemoryFileImage {
     }
 
     private void rememberSectors(long start, long end) {
-        long usedEnd = Math.min(end, zerosFrom);
-        for (long sector = start / SECTOR_BYTES; sector * SECTOR_BYTES < usedEnd; sector++) {
+        for (long sector = start / SECTOR_BYTES; sector * SECTOR_BYTES < end; sector++) {
             long offset = sector * SECTOR_BYTES;
-            unsyncedSectors
-                    .computeIfAbsent(sector, _ -> new UnsyncedSectorHistory())
-                    .add(current().asSlice(offset, SECTOR_BYTES));
+            byte[] content =
+                    offset >= zerosFrom
+                            ? UnsyncedSectorHistory.ZEROS
+                            : current()
+                                    .asSlice(offset, SECTOR_BYTES)
+                                    .toArray(ValueLayout.JAVA_BYTE);
+            unsyncedSectors.computeIfAbsent(sector, _ -> new UnsyncedSectorHistory()).add(content);
             if (!forgottenSectors.isEmpty()) forgottenSectors.remove(sector);
         }
     }

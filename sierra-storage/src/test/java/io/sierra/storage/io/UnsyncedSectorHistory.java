@@ -1,7 +1,5 @@
 package io.sierra.storage.io;
 
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * back at any time, so a crash can leave any of them. There are rarely more than a few.
  */
 final class UnsyncedSectorHistory {
-    private static final byte[] ZEROS = new byte[MemoryFileImage.SECTOR_BYTES];
+    static final byte[] ZEROS = new byte[MemoryFileImage.SECTOR_BYTES];
 
     /** The versions in order, starting with the synced one and excluding the current one. */
     private final List<byte[]> contents = new ArrayList<>(1);
@@ -21,8 +19,7 @@ final class UnsyncedSectorHistory {
     private @Nullable List<byte[]> beforeTruncation;
 
     /** Records the version that is about to be overwritten. */
-    void add(MemorySegment content) {
-        byte[] bytes = content.toArray(ValueLayout.JAVA_BYTE);
+    void add(byte[] bytes) {
         if (contents.isEmpty() || !Arrays.equals(contents.getLast(), bytes)) {
             contents.add(bytes);
         }

@@ -7,8 +7,8 @@ import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.zip.CRC32;
 
 /** An immutable copy of an event for assertions. A long payload is replaced by a digest. */
 public record StoredEvent(
@@ -137,9 +137,12 @@ public record StoredEvent(
 
     /** Returns a short text that identifies the payload. */
     public static String digest(byte[] payload) {
-        return payload.length <= 32
-                ? text(payload)
-                : payload.length + " bytes " + HexFormat.of().toHexDigits(Arrays.hashCode(payload));
+        if (payload.length <= 32) {
+            return text(payload);
+        }
+        CRC32 checksum = new CRC32();
+        checksum.update(payload);
+        return payload.length + " bytes " + HexFormat.of().toHexDigits((int) checksum.getValue());
     }
 
     private static String text(byte[] utf8) {
