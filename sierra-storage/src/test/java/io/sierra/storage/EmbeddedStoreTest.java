@@ -23,6 +23,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,6 +66,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
+    @SystemTest
     void close_duringAppendsAndReads_keepsAcknowledgedEvents() throws IOException {
         AtomicLong acknowledged = new AtomicLong(-1);
         for (int round = 0; round < 10; round++) {
@@ -277,6 +279,7 @@ final class EmbeddedStoreTest {
     /** Most stream heads overflow the cache, where a linear search would take minutes. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @SystemTest
     void batchWithFarMoreStreamsThanTheHeadCache_completesQuickly() throws IOException {
         List<NewEvent> events =
                 IntStream.range(0, 150_000)

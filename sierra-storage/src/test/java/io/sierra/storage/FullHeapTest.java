@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.testing.ChildJvm;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs an embedded store in a child JVM whose heap is actually exhausted. */
-@IntegrationTest
+@SystemTest
 final class FullHeapTest {
     @Test
     void fullHeapBetweenAppends_doesNotFailTheBucket(@TempDir Path directory) throws Exception {

@@ -11,14 +11,12 @@ import io.sierra.storage.testing.CheckFindingRecorder;
 import io.sierra.storage.testing.OldStoreCompatibilityTestBase;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.ScaledTest;
-import io.sierra.testing.TestScale;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Opens stores written by earlier releases. The README beside the archives describes them. */
@@ -44,15 +42,9 @@ final class OldStoreCompatibilityTest extends OldStoreCompatibilityTestBase {
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
-    static List<String> storesToCompress() {
-        return TestScale.choose(
-                List.of("7fcc902", "44fe331c"),
-                List.of("e30364e", "11e02d9", "7fcc902", "44fe331c"));
-    }
-
     @ParameterizedTest
-    @MethodSource("storesToCompress")
-    @ScaledTest
+    @ValueSource(strings = {"e30364e", "11e02d9", "7fcc902", "44fe331c"})
+    @SystemTest
     void oldStore_hasTheSameEventsAfterCompression(String commit) throws IOException {
         Device disk = unpack(commit, "store/");
         List<OldEvent> old = events(commit);

@@ -38,12 +38,12 @@ public final class TestScale {
     }
 
     /**
-     * Returns the cases that an exhaustive test runs: all of them at full scale, otherwise one in
+     * Returns the cases that a sweep runs: all of them in an exhaustive run, otherwise one in
      * {@code stride}, and always the first and the last.
      */
     public static int[] sample(int[] cases, int stride) {
         return IntStream.range(0, cases.length)
-                .filter(i -> isFull() || i % stride == 0 || i == cases.length - 1)
+                .filter(i -> isExhaustive() || i % stride == 0 || i == cases.length - 1)
                 .map(i -> cases[i])
                 .toArray();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,6 +36,7 @@ final class LazySyncPolicyTest {
 
     /** The disk may have persisted later appends but not the first. */
     @Test
+    @SystemTest
     void powerLoss_leavesNoGapOrCorruption() throws IOException {
         Set<Integer> survivors = new HashSet<>();
         for (int seed = 0; seed < CRASHES; seed++) {

@@ -27,7 +27,7 @@ import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -376,7 +376,7 @@ final class ArchiveTest extends ArchiveTestBase {
     /** Kills the process, or cuts the power of both disks, before each I/O operation in turn. */
     @ParameterizedTest(name = "erasing: {0}")
     @ValueSource(booleans = {false, true})
-    @SampledTest
+    @SystemTest
     void crashAtAnyStep_losesNoEventsAndLeavesNoOrphanFiles(boolean isErasing) throws IOException {
         if (isErasing) {
             move();

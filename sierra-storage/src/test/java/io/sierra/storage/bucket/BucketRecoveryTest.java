@@ -15,8 +15,7 @@ import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.testing.FrameScanner.Frame;
 import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.ScaledTest;
-import io.sierra.testing.TestScale;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -413,7 +412,7 @@ final class BucketRecoveryTest {
 
     /** Startup rewrites the end of the log, but must skip what it could not read. */
     @Test
-    @ScaledTest
+    @SystemTest
     void transientReadErrorsAtStartup_loseNoEvents() throws IOException {
         StoreOptions options =
                 StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(8 << 20);
@@ -421,7 +420,7 @@ final class BucketRecoveryTest {
         try (TestStore disk = new TestStore(options)) {
             disk.writeUnsynced(0, payload, payload, payload, payload);
             boolean isHit = true;
-            for (int nth = 1; isHit; nth += TestScale.choose(3, 1)) {
+            for (int nth = 1; isHit; nth++) {
                 try (TestStore copy = new TestStore(disk)) {
                     copy.kill();
                     isHit = startWithReadErrors(copy, nth);

@@ -124,18 +124,24 @@ final class CrashPointsTest {
         void play(RunningStore running) throws IOException;
     }
 
+    /** True for a slow scenario, which uses the kinds of crash in turn. */
+    private boolean usesOneKindPerPoint;
+
     @Test
+    @SystemTest
     void crashDuringFirstStartup_isRecoverable() throws IOException {
         int points = atEveryOperation(new MemoryDevice(), NO_SPARE, List.of(), _ -> {});
         assertThat(points).isGreaterThan(15);
     }
 
     @Test
+    @SystemTest
     void crashDuringSegmentRoll_losesNoEvents() throws IOException {
         atEveryOperation(0, NO_SPARE, CrashPointsTest::fillASegment);
     }
 
     @Test
+    @SystemTest
     void crashDuringRollIntoASpareFile_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
@@ -150,6 +156,7 @@ final class CrashPointsTest {
     @Test
     @SystemTest
     void crashDuringIndexWriteAndMerge_losesNoEvents() throws IOException {
+        usesOneKindPerPoint = !TestScale.isExhaustive();
         atEveryOperation(
                 1,
                 NO_SPARE,
@@ -160,6 +167,7 @@ final class CrashPointsTest {
     }
 
     @Test
+    @SystemTest
     void crashDuringDurableEndMarkerAndClose_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
@@ -173,6 +181,7 @@ final class CrashPointsTest {
     }
 
     @Test
+    @SystemTest
     void crashWhileSealingOnClose_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
@@ -203,6 +212,7 @@ final class CrashPointsTest {
     }
 
     @Test
+    @SystemTest
     void crashDuringRecovery_losesNoEvents() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         List<String> acked = new ArrayList<>();
@@ -316,7 +326,7 @@ final class CrashPointsTest {
         }
     }
 
-    private static int atEveryOperation(int segments, long spareAfterBytes, Scenario scenario)
+    private int atEveryOperation(int segments, long spareAfterBytes, Scenario scenario)
             throws IOException {
         MemoryDevice prepared = new MemoryDevice();
         List<String> acked = new ArrayList<>();
@@ -333,7 +343,7 @@ final class CrashPointsTest {
     }
 
     /** Runs the scenario with a crash before each disk write in turn. Returns the crash count. */
-    private static int atEveryOperation(
+    private int atEveryOperation(
             MemoryDevice prepared,
             long spareAfterBytes,
             List<String> ackedBefore,
@@ -356,10 +366,9 @@ final class CrashPointsTest {
         return points.length;
     }
 
-    /** Returns all kinds, except that the slow scenarios of the system tier use them in turn. */
-    private static List<CrashKind> crashKindsAt(int point) {
+    private List<CrashKind> crashKindsAt(int point) {
         List<CrashKind> all = List.of(CrashKind.values());
-        return TestScale.choose(all, List.of(all.get(point % all.size())), all);
+        return usesOneKindPerPoint ? List.of(all.get(point % all.size())) : all;
     }
 
     private static void play(

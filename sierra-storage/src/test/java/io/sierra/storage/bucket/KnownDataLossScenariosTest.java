@@ -18,6 +18,7 @@ import io.sierra.storage.testing.FrameScanner.Frame;
 import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.DiskFullTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -116,6 +117,7 @@ final class KnownDataLossScenariosTest {
 
         @ParameterizedTest(name = "power loss: {0}")
         @ValueSource(booleans = {false, true})
+        @SystemTest
         void crashDuringSegmentRoll_keepsTheTransactionAtomic(boolean powerLoss)
                 throws IOException {
             boolean acknowledged = false;

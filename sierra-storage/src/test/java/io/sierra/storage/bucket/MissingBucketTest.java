@@ -14,6 +14,7 @@ import io.sierra.storage.testing.CheckFindingRecorder;
 import io.sierra.storage.testing.InlineWriteExecutors;
 import io.sierra.storage.testing.MissingBucketTestBase;
 import io.sierra.storage.testing.TestStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -118,6 +119,7 @@ final class MissingBucketTest extends MissingBucketTestBase {
     }
 
     @Test
+    @SystemTest
     void interruptedCreationOrChangeOfLayout_continues() throws IOException {
         for (int operations = 0; ; operations++) {
             MemoryDevice blank = new MemoryDevice();

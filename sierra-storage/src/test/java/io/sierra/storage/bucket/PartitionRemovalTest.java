@@ -23,8 +23,7 @@ import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.PartitionRemovalTestBase;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
@@ -268,8 +267,7 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
     }
 
     @Test
-    @IntegrationTest
-    @SampledTest
+    @SystemTest
     void powerLossAtAnyPoint_leavesThePartitionCompleteOrAbsent() throws IOException {
         store.close();
         MemoryDevice original = disk.copy();
@@ -306,10 +304,10 @@ final class PartitionRemovalTest extends PartitionRemovalTestBase {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "CREATE", "LIST", "SYNC_DIRECTORY"})
-    @SampledTest
+    @SystemTest
     void lackOfDescriptorsAtAnyStepOfTheSwap_doesNotFailTheBucket(Operation operation)
             throws IOException {
-        for (int skipped = 0; ; skipped += TestScale.choose(3, 1)) {
+        for (int skipped = 0; ; skipped += TestScale.sampled(3, 1)) {
             PartitionRemoval removal = start();
             AtomicBoolean isArmed = new AtomicBoolean(true);
             device.faults().runBefore(operation, skipped, () -> {});

@@ -59,6 +59,7 @@ final class ReindexTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @SystemTest
     void reindex_repairsCorruptIndexes(long seed) throws IOException {
         List<String> changes = new IndexCorrupter(new Random(seed)).corrupt(disk.disk(), 1);
 

@@ -26,6 +26,7 @@ import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.SegmentSizeThresholds;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -202,6 +203,7 @@ final class UncommittedEntriesTest {
 
     /** Cuts the power after each I/O operation of a segment roll in turn. */
     @Test
+    @SystemTest
     void powerLossDuringSegmentRoll_losesNoUncommittedEntry() throws IOException {
         append(CUT_OFF, "first");
         append(CUT_OFF, "second");

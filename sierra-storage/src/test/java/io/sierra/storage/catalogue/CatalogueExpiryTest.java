@@ -134,6 +134,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
+    @SystemTest
     void failingWrites_delayCompactionUntilTheDiskRecovers() throws IOException {
         for (int steps = 0; steps < 12; steps += 2) {
             try (ExpiryFixture fixture = withTombstones(steps)) {
@@ -196,6 +197,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
+    @SystemTest
     void withManyPendingExpiries_totalsLagButStreamListsStayExact() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
             for (int i = 0; i < 300; i++) fixture.append("t-" + i);
@@ -211,6 +213,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
+    @SystemTest
     void fullyTrimmedSegments_takeLittleDiskSpace() throws IOException {
         int rounds = 20;
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
@@ -332,6 +335,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
+    @SystemTest
     void verify_duringCompaction_reportsNoCorruption() throws IOException {
         for (int reads = 1; reads < 12; reads += 2) {
             try (ExpiryFixture fixture = withTombstones(reads)) {

@@ -9,12 +9,14 @@ import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.testing.SteppedStore;
 import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the number of catalog files depends on the live streams, not on the store's age. */
+@SystemTest
 final class ShrunkenCatalogueTest {
     private static final int STREAMS_PER_SEGMENT = 800;
     private static final String LONG_NAME = "x".repeat(40);

@@ -18,7 +18,7 @@ import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.SegmentSizeThresholds;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -133,15 +133,15 @@ final class StreamPrefixCountTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, TestScale.sampled(1, 3));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @SampledTest
+    @SystemTest
     void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
-        for (int round = 0; round < TestScale.choose(52, 130); round++) {
+        for (int round = 0; round < TestScale.sampled(52, 130); round++) {
             append(random);
             for (int steps = random.nextInt(4); steps > 0; steps--) {
                 var _ = background.step(random);
@@ -172,6 +172,7 @@ final class StreamPrefixCountTest {
 
     /** A corrupt block in the middle of the range would fail the count if it were read. */
     @Test
+    @SystemTest
     void prefixCount_readsOnlyTheFirstAndLastBlocksOfItsRange() throws IOException {
         Random random = new Random(1);
         while (!disk.list(DIRECTORY).contains("0000000000-0000000003.cidx")) {

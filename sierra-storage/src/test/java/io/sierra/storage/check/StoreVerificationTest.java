@@ -25,7 +25,7 @@ import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.SyncedLogPosition;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -235,6 +235,7 @@ final class StoreVerificationTest {
                 "runs/0000000000-0000000003/index.eidx",
                 "runs/0000000000-0000000003/stream.sidx"
             })
+    @SystemTest
     void flippedBitInAnIndex_isFound(String name) throws IOException {
         String path = "buckets/00000/" + name;
         long offset = 64 + 5;
@@ -252,6 +253,7 @@ final class StoreVerificationTest {
     /** Covers the header, the filter, the entries and the postings. */
     @ParameterizedTest
     @ValueSource(strings = {"segments/0000000008", "runs/0000000004-0000000007"})
+    @SystemTest
     void everyByteOfAnIndex_isVerified(String directory) throws IOException {
         String path = "buckets/00000/" + directory + "/stream.sidx";
         long length = StoreFiles.open(disk.disk()).lengthOf(path);
@@ -380,10 +382,10 @@ final class StoreVerificationTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void flippedByteOfASegment_isReportedOnce() throws IOException {
         long end = disk.frames(4).getLast().end();
-        for (long offset = 0; offset < end; offset += 197 * TestScale.choose(13, 1)) {
+        for (long offset = 0; offset < end; offset += 197 * TestScale.sampled(13, 1)) {
             disk.flip(4, offset);
             assertThat(verify().findings).as("byte %d of %d", offset, end).hasSizeLessThan(2);
             disk.flip(4, offset);

@@ -17,6 +17,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.ManuallySteppedExecutors;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.write.SegmentSizeThresholds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -105,6 +106,7 @@ final class FullDiskDeletionTest {
 
     @ParameterizedTest(name = "segments of {0} bytes, restart: {1}")
     @CsvSource({"131072, false", "131072, true", "268435456, false", "268435456, true"})
+    @SystemTest
     void trimOnAFullDisk_isAcceptedAndAppendsResume(long segmentSizeBytes, boolean restarts)
             throws IOException {
         disk.setUsableBytes(RESERVE + 5 * MIB);
@@ -128,6 +130,7 @@ final class FullDiskDeletionTest {
     }
 
     @Test
+    @SystemTest
     void tombstonesOnAFullDisk_canRollIntoNewSegments() throws IOException {
         disk.setUsableBytes(RESERVE + 3 * MIB);
         open(StoreOptions.MIN_SEGMENT_BYTES);

@@ -28,7 +28,7 @@ import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TombstoneFixture;
 import io.sierra.storage.testing.TombstoneFixture.Machine;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +69,7 @@ final class TombstoneHeapTest {
     }
 
     @Test
+    @SystemTest
     void startupWithASmallerHeap_hidesAllEvents_andCompactsThemWithoutFurtherDelays()
             throws IOException {
         deleteCarts(machine, /* compacts= */ false);
@@ -146,6 +147,7 @@ final class TombstoneHeapTest {
     }
 
     @Test
+    @SystemTest
     void copyOfOldTombstones_waitsOnlyBrieflyForRoom() throws IOException {
         deleteCarts(leader, /* compacts= */ true);
         machine.clock().set(leader.clock().get());
@@ -326,7 +328,7 @@ final class TombstoneHeapTest {
     /** Runs the same random operations on a store with an ample heap and one with a tiny heap. */
     @ParameterizedTest
     @MethodSource("seeds")
-    @ScaledTest
+    @SystemTest
     void tinyHeap_showsReadersTheSameAsAnAmpleHeap(long seed) throws IOException {
         StoreOptions options = TestOptions.smallSegments(3, 1);
         List<Machine> machines =
@@ -365,7 +367,7 @@ final class TombstoneHeapTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 4);
+        return RandomTestSeeds.from(1, 4);
     }
 
     private static void runOperation(TombstoneFixture node, Random random, String payload)

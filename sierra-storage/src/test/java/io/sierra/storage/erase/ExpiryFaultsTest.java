@@ -21,6 +21,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.ExpiryFixture;
 import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -53,6 +54,7 @@ final class ExpiryFaultsTest {
     /** Compaction merges expired runs that are still separate in the scan's open file. */
     @ParameterizedTest(name = "backwards: {0}")
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void scan_duringCompaction_returnsAllSurvivingEvents(boolean isBackwards) throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
             List<Long> staying = new ArrayList<>();

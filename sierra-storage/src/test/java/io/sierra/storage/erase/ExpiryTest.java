@@ -25,7 +25,7 @@ import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.write.SegmentSizeThresholds;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -245,6 +245,7 @@ final class ExpiryTest {
     }
 
     @Test
+    @SystemTest
     void startupWithoutCompactionCheckpoint_skipsAppliedTombstones() throws IOException {
         int tombstones = 1_200;
         try (EventStore store = open()) {
@@ -273,7 +274,7 @@ final class ExpiryTest {
     /** Checks random appends, trims, compactions and restarts against a model. */
     @ParameterizedTest
     @MethodSource("seeds")
-    @ScaledTest
+    @SystemTest
     void readers_seeExactlyTheEventsThatNoTombstoneCovers(long seed) throws IOException {
         partitions = 3;
         Random random = new Random(seed);
@@ -345,7 +346,7 @@ final class ExpiryTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 4);
+        return RandomTestSeeds.from(1, 4);
     }
 
     /** Appends an event, sometimes in a transaction with other streams of the same tag. */

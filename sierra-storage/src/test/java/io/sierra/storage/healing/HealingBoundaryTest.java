@@ -11,9 +11,8 @@ import io.sierra.storage.testing.HealingCluster;
 import io.sierra.storage.testing.HealingNode;
 import io.sierra.storage.testing.IndexCorrupter;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,8 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Heals corruption that spans the boundary between segments, after the indexes were rebuilt without
  * the corrupt entries. Nothing then shows which segment an entry was in.
  */
-@IntegrationTest
-@SampledTest
+@SystemTest
 public final class HealingBoundaryTest {
     private static final int SECTOR_BYTES = 512;
 

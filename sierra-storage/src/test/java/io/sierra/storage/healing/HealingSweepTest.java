@@ -8,9 +8,8 @@ import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.HealingCluster;
 import io.sierra.storage.testing.HealingNode;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.List;
@@ -22,9 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Corrupts every sector of small stores in turn, and a sample of single bytes. */
-@IntegrationTest
-@SampledTest
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@SystemTest
 final class HealingSweepTest {
     private static final int SECTOR_BYTES = 512;
     private static final int BYTES_PER_SEGMENT = 10;
@@ -125,7 +123,7 @@ final class HealingSweepTest {
     private void check(String place, int segment, boolean isOpen, Corruption corruption)
             throws IOException {
         for (boolean isRunning : List.of(true, false)) {
-            if (random.nextInt(TestScale.choose(12, 1)) > 0) {
+            if (random.nextInt(TestScale.sampled(12, 1)) > 0) {
                 continue;
             }
             try (HealingNode node = cluster.follower.copy()) {

@@ -33,7 +33,7 @@ import io.sierra.storage.testing.HealingNode;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -224,6 +224,7 @@ final class HealingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "1", "2", "0 1", "1 2", "0 2", "0 1 2"})
+    @SystemTest
     void missingSegments_areFetched(String numbers) throws IOException {
         cluster.fill(70, random);
         cluster.eraseAndTrim();
@@ -257,6 +258,7 @@ final class HealingTest {
         "compressed, 1000",
         "cold, 3000"
     })
+    @SystemTest
     void truncatedSegment_isCompleted(String layout, int length) throws IOException {
         cluster.fill(70, random);
         switch (layout) {
@@ -498,6 +500,7 @@ final class HealingTest {
 
     @ParameterizedTest(name = "links are deleted: {0}")
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void lostColdFiles_doNotCountAsAFailingDisk(boolean deletesLinks) throws IOException {
         int segments = 12;
         for (int i = 0; i < segments; i++) {
@@ -792,8 +795,8 @@ final class HealingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"sealed", "cold", "open"})
-    @SampledTest
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @SystemTest
     void powerLossAtEveryFileOperation_onlyDelaysHealing(String kind) throws IOException {
         cluster.fill(45, random);
         appendThree();

@@ -7,7 +7,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs lookups on real file mappings while segments are sealed, merged and unmapped. */
-@ScaledTest
+@SystemTest
 class BucketIndexConcurrencyTest {
     private static final int SEGMENTS = 40;
     private static final int STREAMS = 40;

@@ -8,7 +8,6 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -152,11 +151,11 @@ class IndexCorruptionTest {
 
     @ParameterizedTest
     @EnumSource
-    @SampledTest
+    @SystemTest
     void anyFileCorruptedWhileClosed_isRebuilt(Corruption corruption) throws IOException {
         List<String> paths = files(settledDevice(model()));
         // A directory has three index files, so a stride of four reaches each kind of file.
-        for (int i = 0; i < paths.size(); i += TestScale.choose(4, 1)) {
+        for (int i = 0; i < paths.size(); i += TestScale.sampled(4, 1)) {
             String path = paths.get(i);
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
@@ -325,6 +324,7 @@ class IndexCorruptionTest {
     /** A merge writes new checksums, so it must verify each input block again. */
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "STREAM"})
+    @SystemTest
     void mergeInputCorruptedAfterVerification_isRebuilt(IndexKind kind) throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         MemoryDevice device = new MemoryDevice();
@@ -346,6 +346,7 @@ class IndexCorruptionTest {
 
     /** The first lookup fails with an I/O error, after the run's files have been deleted. */
     @Test
+    @SystemTest
     void corruptMergedIndex_afterFailedDeletion_isReplacedByNextLookup() throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs lookups during writes. Each frame offset encodes its event, so results can be checked. */
-@ScaledTest
+@SystemTest
 class OpenIndexConcurrencyTest {
     private static final int SEGMENT = 3;
     private static final int EVENTS = 60_000;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.storage.index.IndexInputSink.Event;
 import io.sierra.storage.index.IndexInputSink.Loss;
 import io.sierra.storage.segment.LostEntries.Versions;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -106,6 +107,7 @@ class OpenIndexTest {
     }
 
     @Test
+    @SystemTest
     void memoryPerEvent_isSmallAndAccuratelyReported() {
         Random random = new Random(1);
         int events = 200_000;
@@ -230,6 +232,7 @@ class OpenIndexTest {
 
     /** Simulates a partition in which expired ranges alternate with live events. */
     @Test
+    @SystemTest
     void manyExpiredRanges_areIndexedAndFound() {
         OpenIndex index = new OpenIndex(0);
         int gaps = 200_000;

@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -89,6 +90,7 @@ class TieredMergePolicyTest {
     }
 
     @Test
+    @SystemTest
     void mergedRuns_neverExceedMaxLength() {
         for (int quietEvery = 1; quietEvery < 100; quietEvery++) {
             List<SegmentRange> tables = new ArrayList<>();

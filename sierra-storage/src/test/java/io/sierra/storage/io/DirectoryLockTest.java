@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -173,6 +174,7 @@ class DirectoryLockTest {
 
     @Test
     @Timeout(60)
+    @SystemTest
     void processIdentity_ofZombieProcess_isEmpty() throws Exception {
         assumeThat(Path.of("/proc/self/stat")).exists();
         Process parent = new ProcessBuilder("sh", "-c", "sleep 60 & echo $!; exec cat").start();

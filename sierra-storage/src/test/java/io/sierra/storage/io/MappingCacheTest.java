@@ -10,8 +10,7 @@ import io.sierra.storage.io.MappingCache.Counters;
 import io.sierra.storage.io.MappingCache.Lease;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.ScaledTest;
-import io.sierra.testing.TestScale;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -235,7 +234,7 @@ class MappingCacheTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
+    @SystemTest
     void manyThreads_neverSeeAnUnmappedFile(long seed, @TempDir Path directory) throws Exception {
         try (Device files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(4)) {
@@ -258,7 +257,7 @@ class MappingCacheTest {
 
     /** Simulates a segment that grows while other readers cause evictions. */
     @Test
-    @ScaledTest
+    @SystemTest
     void mappedFile_invalidatedAfterGrowth_mapsNewLength(@TempDir Path directory) throws Exception {
         try (FileDevice files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(2);
@@ -276,7 +275,7 @@ class MappingCacheTest {
             }
             MappingCache.MappedFile grows = small.file("grows");
             try (DeviceFile file = files.open("grows")) {
-                for (int length = 6; length < TestScale.choose(300, 3_000); length++) {
+                for (int length = 6; length < 3_000; length++) {
                     file.write(ByteBuffer.wrap(new byte[1]), length - 1L);
                     small.invalidate("grows");
                     try (Lease lease = grows.acquire()) {
@@ -293,8 +292,7 @@ class MappingCacheTest {
     static LongStream seeds() {
         Long given = Long.getLong("sierra.seed");
         if (given != null) return LongStream.of(given);
-        return LongStream.of(1, 2, ThreadLocalRandom.current().nextLong(1L << 40))
-                .limit(TestScale.choose(1, 3));
+        return LongStream.of(1, 2, ThreadLocalRandom.current().nextLong(1L << 40)).limit(3);
     }
 
     private static Callable<Void> hammer(

@@ -14,6 +14,8 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.storage.testing.TestOptions;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class StoreMetadataTest {
     private static final StoreOptions OPTIONS =
-            StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
+            TestOptions.smallSegments(8, 2).withSegmentSizeBytes(1 << 20);
     private static final String STORE_ID = "00000000-0000-4000-8000-000000000001";
     private static final String COMPLETE =
             "{\"format_version\": 1, \"store_id\": \""
@@ -98,6 +100,7 @@ final class StoreMetadataTest {
     }
 
     @Test
+    @SystemTest
     void closeWithLayout_crashAtAnyStep_leavesTheOldOrNewLayout() throws IOException {
         StoreOptions other = OPTIONS.withPartitioning(4, 2);
         for (int operations = 0; ; operations++) {
@@ -291,6 +294,7 @@ final class StoreMetadataTest {
     }
 
     @Test
+    @SystemTest
     void powerLossDuringFirstStartup_allowsAnotherStartup() throws IOException {
         for (int operations = 0; ; operations++) {
             MemoryDevice empty = new MemoryDevice();
@@ -308,6 +312,7 @@ final class StoreMetadataTest {
 
     /** The next process continues with unsynced files, and then loses power. */
     @Test
+    @SystemTest
     void killDuringFirstStartup_leavesNoUnsyncedFilesBehind() throws IOException {
         NewEvent event = TestEventFactory.event("stream", "payload");
         for (int operations = 0; ; operations++) {

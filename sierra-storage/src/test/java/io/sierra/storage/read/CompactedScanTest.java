@@ -12,6 +12,7 @@ import io.sierra.storage.selection.CandidateSequences;
 import io.sierra.storage.selection.IndexQuery;
 import io.sierra.storage.testing.SteppedStore;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -153,6 +154,7 @@ final class CompactedScanTest {
     }
 
     @Test
+    @SystemTest
     void filteredFeed_passesDaysOfTombstones_withoutOpeningTheirFiles() throws IOException {
         for (int day = 0; day < 30; day++) {
             appendStreams("order-", 20);
@@ -214,6 +216,7 @@ final class CompactedScanTest {
     }
 
     @Test
+    @SystemTest
     void anyCorruptByteOfARetiredFile_hidesNoEvent_andIsRepairedIfRead() throws IOException {
         ageOrders();
         fixture.compact();
@@ -256,6 +259,7 @@ final class CompactedScanTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @SystemTest
     void randomHistory_isScannedLikeItsModel(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         List<String> prefixes = List.of("order-", "order-", "größe:", "客户/", "plain");

@@ -10,6 +10,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.testing.SteppedStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * Counts the bytes that filtered scans read from the retired files of the selection index. The
  * table of one file has 6 KB.
  */
+@SystemTest
 final class RetiredSelectionIndexTest {
     private static final int PARTITIONS = 128;
     private static final int SEGMENTS = 12;

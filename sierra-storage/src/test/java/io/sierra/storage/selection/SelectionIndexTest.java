@@ -16,6 +16,7 @@ import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.testing.SteppedStore;
 import io.sierra.storage.testing.TestStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +104,7 @@ public final class SelectionIndexTest {
     }
 
     @Test
+    @SystemTest
     void anyCorruptByte_hidesNoEvent_andIsRepairedIfRead() throws IOException {
         try (SteppedStore fixture = withRareStream("invoice-1")) {
             String path = fixture.selectionFiles().getFirst();

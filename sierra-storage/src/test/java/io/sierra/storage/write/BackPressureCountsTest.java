@@ -15,6 +15,7 @@ import io.sierra.storage.testing.ExpiryFixture;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.BackPressureCounts.Cause;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,7 @@ final class BackPressureCountsTest {
     }
 
     @Test
+    @SystemTest
     void trimRejectedByTombstoneBacklog_incrementsTheTombstoneCounter() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             NewEvent tombstone = ExpiryTombstoneFactory.prefix(0, "stream", List.of(), 0, 1);

@@ -9,7 +9,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -97,6 +97,7 @@ final class SpareSegmentTest {
 
     /** A segment that was preallocated is filled before the next spare file is used. */
     @Test
+    @SystemTest
     void preallocatedSegment_isFilledCompletely() throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
             int appended = appendUntilWanted(disk).size();
@@ -113,6 +114,7 @@ final class SpareSegmentTest {
 
     /** An early roll would waste most of the preallocated segment at each restart. */
     @Test
+    @SystemTest
     void preallocatedSegment_isNotRolledEarlyAfterARestart() throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
             appendUntilWanted(disk);
@@ -128,10 +130,10 @@ final class SpareSegmentTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @SampledTest
+    @SystemTest
     void crashWhileSwitchingToTheSpareFile_losesNoEvents(boolean powerIsLost) throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations += TestScale.choose(11, 1)) {
+        for (int operations = 0; !finished; operations += TestScale.sampled(11, 1)) {
             try (TestStore disk = new TestStore(OPTIONS)) {
                 List<String> appended = appendUntilWanted(disk);
                 awaitSpare(disk);
@@ -159,6 +161,7 @@ final class SpareSegmentTest {
     }
 
     @Test
+    @SystemTest
     void failedPreallocation_doesNotBlockAppends() throws IOException {
         for (Operation operation : List.of(Operation.CREATE, Operation.WRITE, Operation.SYNC)) {
             try (TestStore disk = new TestStore(OPTIONS)) {
@@ -192,6 +195,7 @@ final class SpareSegmentTest {
     }
 
     @Test
+    @SystemTest
     void close_releasesTheSpareFile() throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
             appendUntilWanted(disk);
