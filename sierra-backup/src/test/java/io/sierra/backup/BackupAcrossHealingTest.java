@@ -18,7 +18,7 @@ import io.sierra.storage.testing.HealingNode;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
@@ -35,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Healing moves entries within a segment, which must not separate a node from its backups. */
 @IntegrationTest
-@SampledTest
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class BackupAcrossHealingTest {
     private static final int SECTOR_BYTES = 1_024;
@@ -152,6 +151,7 @@ final class BackupAcrossHealingTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void healedSegment_continuesTheTarget_andIsRepairedFromEitherBackup(Layout layout)
             throws IOException {
         cluster.fill(28, random);
@@ -217,6 +217,7 @@ final class BackupAcrossHealingTest {
     }
 
     @Test
+    @SystemTest
     void everyEventOfTheBackup_isRepaired_afterTheWholeSegmentWasFetched() throws IOException {
         append("before", 9);
         HealingCluster.appendUncommitted(node, 1, "replaced");
@@ -255,6 +256,7 @@ final class BackupAcrossHealingTest {
     }
 
     @Test
+    @SystemTest
     void compactedCopy_repairs_afterTheLastSegmentOfItsBackupWasHealed() throws IOException {
         cluster.fill(15, random);
         cluster.append(0, "kept");
@@ -275,6 +277,7 @@ final class BackupAcrossHealingTest {
     }
 
     @Test
+    @SystemTest
     void lostEndOfTheOpenSegment_continuesTheTarget_onceReplicationHasRefilledIt()
             throws IOException {
         try (HealingNode lagging = node.copy()) {
@@ -301,6 +304,7 @@ final class BackupAcrossHealingTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 3, 12})
+    @SystemTest
     void divergedStore_isRejectedAndNotRepaired_evenAfterHealing(int ownEvents) throws IOException {
         append("shared", 6);
         try (HealingNode diverged = node.copy()) {

@@ -15,7 +15,7 @@ import io.sierra.storage.testing.HealingCluster;
 import io.sierra.storage.testing.HealingNode;
 import io.sierra.storage.testing.IndexCorrupter;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backs up and repairs a node whose healing moves the boundary between segments 1 and 2. */
-@IntegrationTest
+@SystemTest
 final class BackupAcrossMovedBoundaryTest {
     private static final Pattern PAYLOAD = Pattern.compile("(first|last) of \\d \\d");
 

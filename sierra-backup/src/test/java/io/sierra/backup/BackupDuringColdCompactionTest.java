@@ -12,7 +12,7 @@ import io.sierra.storage.testing.ArchiveFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class BackupDuringColdCompactionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "SIZE", "READ"})
-    @SampledTest
+    @SystemTest
     void backup_staysIntactIfCompactionDeletesAnArchivedFile(Operation access) throws IOException {
         long accesses;
         try (ArchiveFixture cold = archivedStore()) {
@@ -59,7 +59,7 @@ final class BackupDuringColdCompactionTest {
             accesses = cold.archiveFaults.count(access) - before;
         }
         assertThat(accesses).isPositive();
-        for (int earlier = 0; earlier < accesses; earlier += TestScale.choose(3, 1)) {
+        for (int earlier = 0; earlier < accesses; earlier += TestScale.sampled(3, 1)) {
             try (ArchiveFixture cold = archivedStore()) {
                 cold.archiveFaults.runBefore(access, earlier, () -> {});
                 cold.archiveFaults.runBefore(access, 1, () -> compactFirstSegment(cold));

@@ -13,6 +13,7 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -114,6 +115,7 @@ final class BackupStreamFilterTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void invalidFilter_hidesNoEvent_andIsRebuilt(Fault fault) throws IOException {
         byte[] withoutTheStreams = bucket.read(filterOf(unaffected));
         for (String key : bucket.keys(FILTERS)) {

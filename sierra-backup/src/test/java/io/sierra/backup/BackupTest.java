@@ -22,7 +22,6 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -151,7 +150,7 @@ final class BackupTest {
      * appends are interleaved with the backup's first reads.
      */
     @Test
-    @SampledTest
+    @SystemTest
     void backup_preservesCausalOrderAcrossBuckets() throws IOException {
         try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             AtomicInteger appended = new AtomicInteger();
@@ -161,7 +160,7 @@ final class BackupTest {
                             busy.append(appended.getAndIncrement() % 2, "event");
                         }
                     };
-            for (int reads = 1; reads <= 120; reads += TestScale.choose(17, 3)) {
+            for (int reads = 1; reads <= 120; reads += TestScale.sampled(17, 3)) {
                 FaultyDevice disk = new FaultyDevice(busy.disk());
                 disk.faults().runBefore(Operation.READ, reads, appendFive);
                 BackupManifest backup = backUpAllOf(busy, disk);
@@ -177,6 +176,7 @@ final class BackupTest {
     }
 
     @Test
+    @SystemTest
     void backupDuringContinuousAppends_reportsThatItIsNotAtomic() throws IOException {
         try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             FaultyDevice disk = new FaultyDevice(busy.disk());
@@ -233,6 +233,7 @@ final class BackupTest {
 
     /** A server treats a directory as a store as soon as {@code meta.json} exists. */
     @Test
+    @SystemTest
     void restoreInterruptedAtAnyStep_leavesACompleteStoreOrNone() throws IOException {
         List<List<String>> before = allPayloads(disk.store());
         BackupManifest manifest = backUp().manifest();
@@ -603,7 +604,7 @@ final class BackupTest {
 
     /** A power loss may undo any of the prune's deletions. */
     @Test
-    @SampledTest
+    @SystemTest
     void pruneInterruptedAtAnyStep_leavesNoIncompleteBackup() throws IOException {
         backUp();
         fillUpTo(4);
@@ -612,7 +613,7 @@ final class BackupTest {
         RandomGenerator random = new Random(1);
         boolean interrupted = true;
         for (int operations = 0; interrupted; operations++) {
-            for (int loss = 0; loss < TestScale.choose(5, 20); loss++) {
+            for (int loss = 0; loss < TestScale.sampled(5, 20); loss++) {
                 MemoryDevice attempt = withBoth.copy();
                 interrupted = !prune(attempt, operations);
                 try (BackupTarget left = BackupTarget.open(attempt.crash(random))) {

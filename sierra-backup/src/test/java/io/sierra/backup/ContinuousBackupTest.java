@@ -29,7 +29,8 @@ import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -247,12 +248,12 @@ final class ContinuousBackupTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, TestScale.sampled(1, 3));
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @SampledTest
+    @SystemTest
     void restoresEqualTheModel_despiteOutagesAndCrashes(long seed) throws IOException {
         Random random = new Random(seed);
         foldBytes = OptionalLong.of(5_000);
@@ -467,6 +468,7 @@ final class ContinuousBackupTest {
         "manifests, false",
         "store-id, true"
     })
+    @SystemTest
     void damagedTarget_getsANewBase(String folder, boolean isDeleted) throws IOException {
         new Follower().run();
         store.fill(1);
@@ -822,6 +824,7 @@ final class ContinuousBackupTest {
 
     @ParameterizedTest
     @CsvSource({"write, true", "write, false", "write segments, true", "write segments, false"})
+    @SystemTest
     void fullTargetThatNeedsANewBase_isPrunedUpToAnIntactBase(String rejected, boolean takesOver)
             throws IOException {
         List<String> bases = writeExpiredBases();
@@ -949,6 +952,7 @@ final class ContinuousBackupTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "3, false", "5, false", "1, true", "3, true"})
+    @SystemTest
     void failureInsideAPartlyTrimmedTransaction_storesNoneOfIt(int offset, boolean failsGap)
             throws IOException {
         new Follower().run();

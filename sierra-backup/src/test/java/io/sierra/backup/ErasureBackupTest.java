@@ -20,6 +20,7 @@ import io.sierra.storage.testing.EventErasureTestBase;
 import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -176,6 +177,7 @@ final class ErasureBackupTest extends EventErasureTestBase {
 
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    @SystemTest
     void corruptFrame_blocksOnlyItsOwnErasureUntilRepaired(boolean isInHeader, boolean isFromBackup)
             throws IOException {
         MemoryDevice target = new MemoryDevice();

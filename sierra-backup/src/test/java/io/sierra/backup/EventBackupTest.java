@@ -27,6 +27,7 @@ import io.sierra.storage.testing.StoredEvent;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -328,6 +329,7 @@ final class EventBackupTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void faultyFileOfTheLastBackup_isReadFromTheSourceAgain(BackupTargetFault fault)
             throws IOException {
         append(20);

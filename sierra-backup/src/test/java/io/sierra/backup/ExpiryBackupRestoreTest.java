@@ -36,8 +36,7 @@ import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.FrameScanner;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -311,6 +310,7 @@ public final class ExpiryBackupRestoreTest {
     }
 
     @Test
+    @SystemTest
     void eventBackup_fails_ifTrimsOutpaceEveryRead() throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(1);
@@ -354,6 +354,7 @@ public final class ExpiryBackupRestoreTest {
 
     /** Appends, trims and compacts every segment before each read that the backup reports. */
     @Test
+    @SystemTest
     void fileBackup_completes_duringContinuousCompaction() throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             for (int i = 0; i < 100; i++) {
@@ -434,11 +435,10 @@ public final class ExpiryBackupRestoreTest {
 
     /** Compacts once while a sealed segment is copied, and once more at any later file access. */
     @Test
-    @IntegrationTest
-    @SampledTest
+    @SystemTest
     void fileBackup_isConsistent_wheneverCompactionInterruptsIt() throws IOException {
         boolean isReached = true;
-        for (int reads = 0; isReached; reads += TestScale.choose(9, 3)) {
+        for (int reads = 0; isReached; reads += TestScale.sampled(9, 3)) {
             isReached = new ExpiryBackupRestoreTest().backUpWithCompactionAfter(reads);
         }
     }
@@ -574,6 +574,7 @@ public final class ExpiryBackupRestoreTest {
     }
 
     @Test
+    @SystemTest
     void interruptedRestore_neverExposesExpiredEvents() throws IOException {
         BackupManifest before;
         try (DeletionFixture store = new DeletionFixture(disk)) {
@@ -630,6 +631,7 @@ public final class ExpiryBackupRestoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"open", "sealed", "compacted"})
+    @SystemTest
     void repairOfAnyFrame_doesNotChangeWhatReadersSee(String segmentAtBackup) throws IOException {
         State state;
         long copiedBytes = Long.MAX_VALUE;

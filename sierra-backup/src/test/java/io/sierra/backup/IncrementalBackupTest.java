@@ -20,7 +20,7 @@ import io.sierra.storage.testing.CompressionFixture;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.StoredEvent;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -85,6 +85,7 @@ final class IncrementalBackupTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "1, 1", "20, 1", "1, 20", "20, 20"})
+    @SystemTest
     void abandonedStore_isRejectedOnceTheRestoredStoreHasABackup(int oldRounds, int liveRounds)
             throws IOException {
         append(disk, 1);
@@ -101,6 +102,7 @@ final class IncrementalBackupTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void faultyCopyOfASegmentThatIsNowCompressed_isReplacedOnce(BackupTargetFault fault)
             throws IOException {
         try (CompressionFixture store = new CompressionFixture(disk)) {
@@ -279,14 +281,14 @@ final class IncrementalBackupTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void compressionBeforeAnyOpen_leavesARestorableBackupInABucket(@TempDir Path staging)
             throws IOException {
         try (CompressionFixture store = new CompressionFixture(disk)) {
             store.fill();
         }
         boolean isCompressed = true;
-        for (int opens = 0; isCompressed; opens += TestScale.choose(3, 1)) {
+        for (int opens = 0; isCompressed; opens += TestScale.sampled(3, 1)) {
             MemoryDevice live = disk.copy();
             MemoryDevice restored = new MemoryDevice();
             FaultyDevice seen = new FaultyDevice(live);

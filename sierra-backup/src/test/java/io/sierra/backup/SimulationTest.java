@@ -81,9 +81,9 @@ final class SimulationTest {
     }
 
     @Test
-    @ScaledTest
+    @SystemTest
     void sameSeed_producesTheSameTrace() throws Exception {
-        for (long seed : RandomTestSeeds.from(0, 1, 8, 20).toArray()) {
+        for (long seed : RandomTestSeeds.from(0, TestScale.sampled(8, 20)).toArray()) {
             assertThat(trace(seed)).isEqualTo(trace(seed));
         }
     }

@@ -29,6 +29,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.FrameScanner;
 import io.sierra.storage.testing.TestEventFactory;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -244,6 +245,7 @@ final class UncommittedEntryBackupTest {
 
     @ParameterizedTest
     @CsvSource({"1, a", "2, ax", "3, axy"})
+    @SystemTest
     void repairOfRestoredStore_recoversOnlyTheRestoredEntries(long restoredEnd, String events)
             throws IOException {
         MemoryDevice disk = replicaAfter("^a.xyz");

@@ -36,7 +36,6 @@ import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -595,7 +594,7 @@ final class AcceptedLossTest {
 
     /** Only the segment's index records the loss, and the repair invalidates that index. */
     @Test
-    @ScaledTest
+    @SystemTest
     void repairKilledAtAnyStep_stillRecordsTheLostVersions() throws IOException {
         loseAWholeStream();
         killAnywhere(
@@ -785,6 +784,7 @@ final class AcceptedLossTest {
     /** The second corruption hits intact frames, and in one case also the first loss marker. */
     @ParameterizedTest
     @CsvSource({"1, false", "1, true", "3, false", "3, true"})
+    @SystemTest
     void backupFromBeforeAcceptedLoss_repairsOnlyLaterCorruption(int segment, boolean hitsTheHole)
             throws IOException {
         MemoryDevice target = new MemoryDevice();
@@ -831,6 +831,7 @@ final class AcceptedLossTest {
     }
 
     @Test
+    @SystemTest
     void lostEventsInMergedIndexes_areSkippedByReads() throws IOException {
         fillUpTo(20);
         corrupt(CorruptionKind.SEVERAL_FRAMES);

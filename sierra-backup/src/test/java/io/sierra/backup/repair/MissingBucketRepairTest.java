@@ -16,7 +16,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.CheckFindingRecorder;
 import io.sierra.storage.testing.MissingBucketTestBase;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -107,7 +107,7 @@ final class MissingBucketRepairTest extends MissingBucketTestBase {
     }
 
     @Test
-    @ScaledTest
+    @SystemTest
     void interruptedRepair_neverLeavesAShorterLogOnline() throws IOException {
         BucketDirectorySwap.deleteTree(disk, BUCKET + "/segments");
         disk.syncDirectory(BUCKET);

@@ -33,6 +33,7 @@ import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -116,6 +117,7 @@ final class RepairSpaceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0000000007/data.evts.repaired", "archiving/5-", "5-link"})
+    @SystemTest
     void interruptedRepair_isCompletedByTheNextRun(String failingPath) throws IOException {
         FaultyDevice faulty = new FaultyDevice(disk);
         faulty.faults().failAt(Operation.RENAME, failingPath);

@@ -230,6 +230,7 @@ public final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"BODY", "HEADER_OF_A_FRAME", "SEVERAL_FRAMES", "SEGMENT_HEADER", "CHECKPOINT"})
+    @SystemTest
     void partialBackupOfASegment_repairsCorruptionWithinThatPart(CorruptionKind corruption)
             throws IOException {
         beginAgainWithSixEntriesInSegment1();
@@ -245,6 +246,7 @@ public final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"BODY", "HEADER_OF_A_FRAME", "SEVERAL_FRAMES", "LAST_FRAME", "OPEN_BODY"})
+    @SystemTest
     void repair_bringsOfflinePartitionsBackOnline(CorruptionKind corruption) throws IOException {
         backUp();
         corrupt(corruption);
@@ -436,6 +438,7 @@ public final class RepairTest {
     /** It is unknown whether the newest segment had further entries after the backup. */
     @ParameterizedTest
     @EnumSource(value = CorruptionKind.class, mode = Mode.MATCH_ANY, names = LOST_END)
+    @SystemTest
     void lostLogEnd_isRestoredFromBackup_butPartitionsStayOffline(CorruptionKind corruption)
             throws IOException {
         backUp();
@@ -463,6 +466,7 @@ public final class RepairTest {
 
     @ParameterizedTest
     @EnumSource(value = CorruptionKind.class, mode = Mode.MATCH_ANY, names = LOST_END)
+    @SystemTest
     void acceptLoss_stillRestoresTheLogEndFromABackup(CorruptionKind corruption)
             throws IOException {
         backUp();
@@ -571,6 +575,7 @@ public final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"BODY", "SEVERAL_FRAMES", "SEGMENT_HEADER", "MISSING"})
+    @SystemTest
     void completeBackup_isPreferredToANewerBackupWithAcceptedLoss(CorruptionKind corruption)
             throws IOException {
         backUp();
@@ -587,6 +592,7 @@ public final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"SEVERAL_FRAMES", "MISSING"})
+    @SystemTest
     void soleBackupContainingALoss_isUsedAndTheLossIsReported(CorruptionKind corruption)
             throws IOException {
         backUpACopyWithAnAcceptedLoss(CorruptionKind.SEVERAL_FRAMES);

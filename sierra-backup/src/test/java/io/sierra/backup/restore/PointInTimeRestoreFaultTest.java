@@ -19,8 +19,7 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.DeletionFixture.State;
 import io.sierra.storage.testing.StoredEvent;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever happens to a bucket, a restore is correct, fails, or reports corruption. */
-@IntegrationTest
+@SystemTest
 final class PointInTimeRestoreFaultTest {
     private static final StoreMetadata STORE =
             StoreMetadata.ofEvents(
@@ -121,7 +120,6 @@ final class PointInTimeRestoreFaultTest {
     }
 
     @Test
-    @SampledTest
     void outageFromAnyRequestOn_isNotTakenForCorruption() throws IOException {
         AtomicInteger left = new AtomicInteger(-1);
         bucket.interceptor =
@@ -130,7 +128,7 @@ final class PointInTimeRestoreFaultTest {
                         throw new IOException("injected");
                     }
                 };
-        for (int request = 0; left.get() < 0; request += TestScale.choose(3, 1)) {
+        for (int request = 0; left.get() < 0; request += TestScale.sampled(3, 1)) {
             left.set(request);
             assertThat(restore().orElse(expected)).as("request %d", request).isEqualTo(expected);
             assertThat(corruption).isEmpty();
@@ -139,7 +137,6 @@ final class PointInTimeRestoreFaultTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @SampledTest
     void lossOfAnyObjectButTheNewestDelta_changesNothingSilently(boolean isTruncated)
             throws IOException {
         List<String> keys = new ArrayList<>(bucket.keys(""));

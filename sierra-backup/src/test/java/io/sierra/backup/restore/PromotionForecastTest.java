@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.resources.BulkWritePolicy;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -61,6 +62,7 @@ final class PromotionForecastTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void missingDelta_failsEveryRun_untilTheBackupHasANewBase(boolean wasVerified)
             throws IOException {
         if (wasVerified) {
@@ -140,6 +142,7 @@ final class PromotionForecastTest {
     }
 
     @Test
+    @SystemTest
     void smallestDiskThatARunAccepts_sufficesForThePromotion() throws IOException {
         standby.appendPerson("in a delta");
         standby.erase("in the base");

@@ -19,8 +19,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.DeletionFixture;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,12 +35,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** After any failure, a directory is either complete, or a rerun of the restore completes it. */
-@IntegrationTest
-@SampledTest
+@SystemTest
 final class RestoreInterruptionTest {
     private static final RestoreSettings SETTINGS =
             withColdStorage(SegmentCodec.ZSTD, /* isDrill= */ false);
-    private static final int STRIDE = TestScale.choose(41, 1);
+    private static final int STRIDE = TestScale.sampled(41, 1);
 
     private static RestoreFixture backup;
     private MemoryDevice disk;
@@ -141,7 +139,7 @@ final class RestoreInterruptionTest {
     @Test
     void outageOfTheTargetFromAnyRequestOn() throws IOException {
         AtomicInteger left = new AtomicInteger(-1);
-        for (int request = 0; left.get() < 0; request += TestScale.choose(5, 1)) {
+        for (int request = 0; left.get() < 0; request += TestScale.sampled(5, 1)) {
             replaceDisks();
             left.set(request);
             backup.bucket.interceptor =

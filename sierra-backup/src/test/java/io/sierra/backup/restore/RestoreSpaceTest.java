@@ -29,6 +29,7 @@ import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -89,6 +90,7 @@ final class RestoreSpaceTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void ampleSpace_compressesButDoesNotArchive(Layout layout) throws IOException {
         RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
 
@@ -105,6 +107,7 @@ final class RestoreSpaceTest {
     }
 
     @Test
+    @SystemTest
     void deltasThatTrimArchivedSegments_replaceTheColdFiles() throws IOException {
         RestoreFixture backup = new RestoreFixture(Layout.BASE, SEGMENTS, staging);
         DeletionFixture.State trimmed = backup.appendAndTrim(1);
@@ -118,6 +121,7 @@ final class RestoreSpaceTest {
     }
 
     @Test
+    @SystemTest
     void deltasLargerThanTheDisk_fitIfTheyTrimTheirEvents() throws IOException {
         RestoreFixture backup = new RestoreFixture(Layout.BASE, 1, staging);
         DeletionFixture.State trimmed = backup.appendAndTrim(30);
@@ -187,6 +191,7 @@ final class RestoreSpaceTest {
     }
 
     @Test
+    @SystemTest
     void erasureAfterATakeover_reachesTheSegmentsThatAFullDiskHasMoved() throws IOException {
         RestoreFixture backup = new RestoreFixture(Layout.BEFORE_TAKEOVER, SEGMENTS, staging);
         disk.setUsableBytes(SHORT_BYTES);
@@ -225,6 +230,7 @@ final class RestoreSpaceTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void dataThatCannotFit_namesTheSizesAndTheSettings(Layout layout) throws IOException {
         RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
         disk.setUsableBytes(512 << 10);

@@ -11,6 +11,7 @@ import io.sierra.storage.meta.RestoreStateFile;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.testing.DeletionFixture.State;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,6 +94,7 @@ final class ShortTakeoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void erasureAfterTheRecoveryPoint_reachesTheReusedSegments(boolean isFolded)
             throws IOException {
         standby.erase("person-1");
@@ -109,6 +111,7 @@ final class ShortTakeoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void erasureAfterTheRestore_isReported_andAppliedByLaterRestores(boolean isFolded)
             throws IOException {
         MemoryDevice restored = standby.restore(NEWEST);
@@ -146,6 +149,7 @@ final class ShortTakeoverTest {
     }
 
     @Test
+    @SystemTest
     void killAtEachUpload_isCompletedByTheNextTakeover() throws IOException {
         standby.erase("person-1");
         standby.backUp();
@@ -229,6 +233,7 @@ final class ShortTakeoverTest {
     /** The offsets are those of the header, of the checkpoint, and of an event. */
     @ParameterizedTest
     @ValueSource(ints = {20, SegmentHeader.LENGTH_BYTES + 20, 20_000})
+    @SystemTest
     void corruptSegmentThatAnErasureRewrites_needsAFullTakeover(int offset) throws IOException {
         standby.replaceStore(standby.restore(NEWEST));
         standby.erase("person-0");

@@ -20,7 +20,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.DeletionFixture;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -100,6 +100,7 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void runWithoutNews_needsNoSealedSegmentOfTheTarget(SegmentCodec codec) throws IOException {
         standby.store.trim(TRIMMED, standby.store.head(TRIMMED)); // packs the first segment
         standby.fold();
@@ -196,6 +197,7 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"data.evts", "index.eidx", "partition.pidx", "stream.sidx"})
+    @SystemTest
     void corruptFile_isReplacedWithinAMonthOfDailyRuns(String name) throws IOException {
         standby.prepare();
         String path = new SegmentId(0, 3, 0).directory() + "/" + name;
@@ -234,6 +236,7 @@ final class StandbyDataDirectoryTest {
     /** The offsets are in the header, the checkpoint and the events. */
     @ParameterizedTest
     @ValueSource(ints = {20, 80, 400, 50_000})
+    @SystemTest
     void promotion_replacesACorruptSegmentBeforeAnErasure(int offset) throws IOException {
         standby.prepare();
         standby.disk.flipBits(TestStore.dataFile(0), offset, 1);
@@ -249,6 +252,7 @@ final class StandbyDataDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {400, 50_000})
+    @SystemTest
     void promotion_movesNoCorruptSegmentToColdStorage(int offset) throws IOException {
         standby.prepare();
         standby.disk.flipBits(TestStore.dataFile(0), offset, 1);
@@ -299,6 +303,7 @@ final class StandbyDataDirectoryTest {
                 "segments/0000000003/stream.sidx",
                 "prepared/0000000003.json"
             })
+    @SystemTest
     void lostOrTruncatedFile_isNoticedByThePromotion(String name) throws IOException {
         standby.prepare();
         String path = "buckets/00000/" + name;
@@ -455,7 +460,7 @@ final class StandbyDataDirectoryTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void powerLossAtAnyOperationOfAnUpdate() throws IOException {
         standby.useColdStorage(SegmentCodec.ZSTD);
         standby.prepare();
@@ -466,8 +471,7 @@ final class StandbyDataDirectoryTest {
         FaultyDevice counted = useCopyOf(disk, cold);
         standby.prepare(counted);
 
-        for (int point :
-                TestScale.sample(counted.faults().crashPoints(), TestScale.choose(13, 1))) {
+        for (int point : TestScale.sample(counted.faults().crashPoints(), 13)) {
             FaultyDevice faulty = useCopyOf(disk, cold);
             faulty.faults().crashAfter(point);
             try {

@@ -13,9 +13,9 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.DeletionFixture;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,8 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Alternates appends, erasures, trims, folds, pruning, takeovers and interrupted runs of a standby.
  * Each promotion must equal a restore into an empty directory, and hold no erased text.
  */
-@IntegrationTest
-@SampledTest
+@SystemTest
 final class StandbyRandomTest {
     private static final int STEPS = 40;
 
@@ -55,7 +54,7 @@ final class StandbyRandomTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 2, 100);
+        return RandomTestSeeds.from(1, TestScale.sampled(2, 100));
     }
 
     @BeforeEach
