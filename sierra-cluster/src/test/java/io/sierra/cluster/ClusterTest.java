@@ -11,6 +11,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.meta.FormatFeatures;
 import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -57,6 +58,7 @@ final class ClusterTest {
     }
 
     @Test
+    @SystemTest
     void append_wrongVersionOnAnyNode_isRejectedWithCurrentVersion() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
@@ -103,6 +105,7 @@ final class ClusterTest {
     }
 
     @Test
+    @SystemTest
     void standaloneNode_joinedByTwoEmptyNodes_growsIntoClusterWhileServing() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             NodeOptions options = cluster.options(0);
@@ -130,6 +133,7 @@ final class ClusterTest {
     }
 
     @Test
+    @SystemTest
     void start_withWipedDisk_rejoinsAndReplicatesAllEvents() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
@@ -154,6 +158,7 @@ final class ClusterTest {
     }
 
     @Test
+    @SystemTest
     void readIndex_onAnotherNode_returnsLatestCommittedEnd() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();

@@ -16,6 +16,7 @@ import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,6 +37,7 @@ final class DisasterRecoveryTest {
     @TempDir Path directory;
 
     @Test
+    @SystemTest
     void twoOfFiveDisksLost_keepsAllEventsAndFencesTheOldDisks() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 5, 3)) {
             growFrom(3, 5, cluster);
@@ -93,6 +95,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void disksLostInTwoZones_areRecoveredAndRemoved_leavingGapsInTheIndexes() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 5, 3)) {
             cluster.zones = node -> "zone-" + (node % 3);
@@ -127,6 +130,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void twoDisksOfACellLost_areRecoveredFromTheThird_andReplaced() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 6, 3)) {
             growFrom(3, 6, cluster);
@@ -165,6 +169,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void onlyFormerReplicaSurvives_continuesFromItsCopyAfterRestart() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3, 1)) {
             growFrom(2, 3, cluster);
@@ -193,6 +198,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void recoveryFromOneNode_reportsFormerReplicasAndServesThem() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3, 2)) {
             growFrom(2, 3, cluster);
@@ -244,6 +250,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void dataOnEveryNode_onlyNodeZeroServes() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             for (int node = 0; node < 3; node++) {
@@ -267,6 +274,7 @@ final class DisasterRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void restoredNodeZeroBesideOldCluster_isFencedUntilItHasAMajority() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();

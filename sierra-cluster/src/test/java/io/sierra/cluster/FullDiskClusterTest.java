@@ -14,7 +14,6 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.NewTombstone;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -32,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deleting a stream frees the full disks of a three-node cluster. */
-@IntegrationTest
+@SystemTest
 final class FullDiskClusterTest {
     private static final int NODES = 3;
     private static final long MIB = 1 << 20;
@@ -90,7 +89,6 @@ final class FullDiskClusterTest {
 
     /** The leader has space, so its log still has the deleted events. */
     @Test
-    @SystemTest
     void streamDeletion_letsASingleFullReplicaCatchUp() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             List<MemoryDevice> disks = start(cluster);

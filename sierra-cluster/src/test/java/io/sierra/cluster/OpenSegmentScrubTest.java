@@ -12,7 +12,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.SyncPolicy;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.TestOptions;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(120)
-@IntegrationTest
+@SystemTest
 final class OpenSegmentScrubTest {
     private static final ScrubOptions CONTINUOUS =
             new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofMillis(5), Duration.ZERO);

@@ -11,7 +11,7 @@ import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.ColdStorageRoot;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.resources.BulkWritePolicy.Decision;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replaced node copies history without filling its disk, and without making the history new. */
-@IntegrationTest
+@SystemTest
 final class ShortDiskCopyTest {
     private static final long MIB = 1 << 20;
     private static final StreamId STREAM = StreamId.of("客户-log");

@@ -9,6 +9,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -73,6 +74,7 @@ final class SingleNodeRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void nodeWithoutItsIdentity_actsAloneOnlyAfterARecovery() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.startAll();
@@ -105,6 +107,7 @@ final class SingleNodeRecoveryTest {
     }
 
     @Test
+    @SystemTest
     void copyWithoutClusterFiles_runsAloneButFoundsAClusterOnlyAfterARecovery() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.startAll();

@@ -13,6 +13,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.testing.CheckFindingRecorder;
 import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.write.CommitRule;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -44,6 +45,7 @@ final class CloneCorruptionTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void corruptSegment_ofTheOnlyDonor_isNeverInstalled(Defect defect) throws IOException {
         corrupt(defect);
 
@@ -54,6 +56,7 @@ final class CloneCorruptionTest {
 
     @ParameterizedTest
     @EnumSource
+    @SystemTest
     void corruptSegment_makesAnotherDonorServe(Defect defect) throws IOException {
         CloneNode other = cluster.addDonor(2);
         corrupt(defect);

@@ -12,7 +12,7 @@ import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -46,7 +46,7 @@ final class CloneFaultsTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "2, 1, true", "1, 2, true"})
-    @SampledTest
+    @SystemTest
     void failedInstallation_leavesABlankOrAWholeStore(
             int donorBuckets, int ownBuckets, boolean donorHasClock) throws IOException {
         CloneNode donor = cluster.addDonor(1, donorBuckets);
@@ -76,7 +76,7 @@ final class CloneFaultsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @SampledTest
+    @SystemTest
     void failedDownload_neverKeepsAWrongFile(boolean hasOutdatedFiles) throws IOException {
         CloneNode donor = cluster.addDonor(1);
         CloneNode receiver = cluster.addReceiver();

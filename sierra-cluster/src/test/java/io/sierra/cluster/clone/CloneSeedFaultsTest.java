@@ -7,8 +7,7 @@ import io.sierra.storage.clone.Seed;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,9 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Fails each file operation on a seed in turn. The seed's segments are in cold storage. */
-@IntegrationTest
-@SampledTest
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@SystemTest
 final class CloneSeedFaultsTest {
     private final CloneCluster cluster = new CloneCluster();
 

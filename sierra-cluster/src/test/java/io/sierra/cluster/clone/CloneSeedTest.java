@@ -13,6 +13,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,6 +109,7 @@ final class CloneSeedTest {
     }
 
     @Test
+    @SystemTest
     void seededNode_isTheDonorOfTheNextSeed() throws IOException {
         CloneNode restored = addDonor(backups.restore(backupId, Storage.PLAIN));
         CloneNode second = add(backups.seed(Storage.COLD));
@@ -122,6 +124,7 @@ final class CloneSeedTest {
 
     @ParameterizedTest
     @CsvSource({"PLAIN, PLAIN", "COLD, PLAIN", "COLD, COLD"})
+    @SystemTest
     void erasureBeforeTheRestore_removesTheTextFromTheSeed(Storage ofSeed, Storage ofDonor)
             throws IOException {
         MemoryDevice seed = backups.seed(ofSeed);
@@ -138,6 +141,7 @@ final class CloneSeedTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "COLD"})
+    @SystemTest
     void erasureAfterTheRestore_removesTheTextFromTheSeed(Storage storage) throws IOException {
         CloneNode donor = addDonor(backups.restore(backupId, storage));
         donor.data.eraseSecret();

@@ -10,7 +10,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.CloneFixture;
 import io.sierra.storage.testing.DiskContentSearcher;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -95,6 +95,7 @@ final class CloneTransferTest {
     /** An erased.json that is newer than a segment would leave the secret readable. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void compactionBeforeAnyRead_neverRevealsErasedEvents(boolean canPin) throws IOException {
         donor.data.eraseSecret();
         donor.data.maintain(); // creates the erased.json that the next compaction replaces
@@ -139,7 +140,7 @@ final class CloneTransferTest {
     }
 
     @Test
-    @IntegrationTest
+    @SystemTest
     void compactionOfMoreFilesThanCanBePinned_takesAnotherListing() throws IOException {
         donor.data.fill(BucketFileSnapshot.MAX_PINNED_FILES / 2, /* payloadBytes= */ 1);
         cluster.runUntilRequested(receiver, 1);

@@ -20,7 +20,7 @@ record FileFault(
 
     /**
      * Runs the work once, and returns an I/O error, a kill and two power losses for its operations.
-     * At the reduced scale, returns a sample that has an error for each kind of operation.
+     * Outside an exhaustive run, returns a sample that has an error for each kind of operation.
      */
     static List<FileFault> allOf(DiskFaultInjector disk, DiskFaultInjector.Action work)
             throws IOException {

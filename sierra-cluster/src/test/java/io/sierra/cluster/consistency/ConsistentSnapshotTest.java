@@ -123,6 +123,7 @@ final class ConsistentSnapshotTest {
     }
 
     @Test
+    @SystemTest
     void snapshot_ofConstantlyChangingStandaloneNode_isNotPointInTime() {
         AtomicLong appended = new AtomicLong();
         StoreMetadata meta = StoreMetadata.ofEvents(new UUID(1, 2), 1, 1, 1 << 20);

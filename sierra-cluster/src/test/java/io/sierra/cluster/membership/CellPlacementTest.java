@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -123,6 +124,7 @@ final class CellPlacementTest {
     }
 
     @Test
+    @SystemTest
     void anySequenceOfChanges_keepsThePlacementValid() {
         RandomTestSeeds.from(0, 100)
                 .forEach(seed -> {
@@ -211,6 +213,7 @@ final class CellPlacementTest {
     }
 
     @Test
+    @SystemTest
     void moveIntoCells_copiesHardlyMoreThanTheLowerBound_andKeepsBucketsEven() {
         for (int nodes : List.of(6, 9, 12)) {
             Step scattered = Step.withoutZones(nodes, 3);

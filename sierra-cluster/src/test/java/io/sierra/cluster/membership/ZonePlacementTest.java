@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.membership.Topology.Step;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -91,9 +92,9 @@ final class ZonePlacementTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void anySequenceOfChanges_respectsTheZoneLimit() {
-        RandomTestSeeds.from(0, 100, 1_000)
+        RandomTestSeeds.from(0, TestScale.sampled(100, 1_000))
                 .forEach(seed -> {
                     Random random = new Random(seed);
                     List<Step> steps =
@@ -142,6 +143,7 @@ final class ZonePlacementTest {
     }
 
     @Test
+    @SystemTest
     void balanceAndMoves_equalTheBestOfAnExhaustiveSearch() {
         List<Step> steps = new ArrayList<>(List.of(Step.withoutZones(4, 3)));
         for (String zones :

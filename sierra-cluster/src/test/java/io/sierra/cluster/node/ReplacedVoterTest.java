@@ -7,6 +7,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.random.RandomGeneratorFactory;
@@ -69,6 +70,7 @@ final class ReplacedVoterTest {
     }
 
     @Test
+    @SystemTest
     void newDisk_staysVoter_underLeaderThatKnowsOnlyTheOldDisk() throws IOException {
         replaced.unreachable = survivor;
         replaceDisk();

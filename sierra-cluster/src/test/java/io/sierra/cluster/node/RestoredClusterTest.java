@@ -15,6 +15,7 @@ import io.sierra.storage.meta.StoreMetadata;
 import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -89,6 +90,7 @@ final class RestoredClusterTest {
 
     @ParameterizedTest
     @CsvSource({"2, 2", "3, 2", "3, 3", "5, 3"})
+    @SystemTest
     void majorityOfTheNodes_acknowledgesOnlyWithTwoCopies(int nodeCount, int started)
             throws IOException {
         SimulatedMachine restored = restore(nodeCount);
@@ -107,6 +109,7 @@ final class RestoredClusterTest {
     }
 
     @Test
+    @SystemTest
     void backupOfAClusterWithCells_servesWithAMajority_andGetsCellsWithAllNodes()
             throws IOException {
         SimulatedMachine restored = restore(7, FormatFeatures.CELLS);

@@ -18,6 +18,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Tombstone;
+import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -33,11 +34,12 @@ import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.WouldBlockException;
 import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.testing.InlineWriteExecutors;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -58,7 +60,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests remote reads by a node with an empty store from two nodes that have all events. */
 @IntegrationTest
@@ -70,8 +71,6 @@ final class RemoteReadManagerTest {
     private static final StreamId STREAM = StreamId.of("s");
     private static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(4, 2).withSegmentSizeBytes(4 << 20);
-
-    @TempDir Path directory;
 
     private final List<EventStore> stores = new ArrayList<>();
     private final List<RemoteReadManager> nodes = new ArrayList<>();
@@ -86,8 +85,8 @@ final class RemoteReadManagerTest {
 
     @BeforeEach
     void fill() throws IOException {
-        EventStore empty = EventStore.open(directory.resolve("empty"), OPTIONS);
-        EventStore full = EventStore.open(directory.resolve("full"), OPTIONS);
+        EventStore empty = InlineWriteExecutors.open(new MemoryDevice(), OPTIONS);
+        EventStore full = InlineWriteExecutors.open(new MemoryDevice(), OPTIONS);
         stores.addAll(List.of(empty, full));
         byte[] name = "E".getBytes(StandardCharsets.UTF_8);
         for (int i = 0; i < EVENTS; i++) {
@@ -526,6 +525,7 @@ final class RemoteReadManagerTest {
     }
 
     @Test
+    @SystemTest
     void scanOfManyExpiredEvents_takesSeveralRequests_andPausesOnlyWithABudget()
             throws IOException {
         timeout = Duration.ofSeconds(20); // each request skips thousands of events

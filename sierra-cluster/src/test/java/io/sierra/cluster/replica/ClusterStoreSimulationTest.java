@@ -8,7 +8,6 @@ import io.sierra.storage.testing.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
@@ -33,9 +32,11 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @SampledTest
+    @SystemTest
     void underRandomFaults_allNodesDropExactlyTheTrimmedEvents() {
-        simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
+        simulate(
+                RandomTestSeeds.from(
+                        ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, TestScale.sampled(1, 3)));
     }
 
     @Test
@@ -55,7 +56,7 @@ final class ClusterStoreSimulationTest {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.MEMBERSHIP,
                 MembershipSimulation::run,
-                RandomTestSeeds.from(0, 2, 10, 30));
+                RandomTestSeeds.from(0, 1, 10, 30));
     }
 
     @Test

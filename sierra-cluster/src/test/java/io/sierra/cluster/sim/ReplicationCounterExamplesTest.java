@@ -12,7 +12,7 @@ import io.sierra.cluster.partition.VoterConfiguration;
 import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -550,7 +550,7 @@ final class ReplicationCounterExamplesTest {
     }
 
     private static void assertQuiet(int replicas, Topology topology) {
-        for (long seed : RandomTestSeeds.from(0, 8, 40).toArray()) {
+        for (long seed : RandomTestSeeds.from(0, 40).toArray()) {
             ReplicationSimulation simulation = new ReplicationSimulation(seed, replicas, topology);
             simulation.run(); // also checks that appends resume
             assertThat(simulation.leadershipsWhileQuiet(20_000))
@@ -560,19 +560,19 @@ final class ReplicationCounterExamplesTest {
     }
 
     @Test // counterexamples y1 and y3 in replication.md
-    @ScaledTest
+    @SystemTest
     void threeNodesConnectedOnlyThroughHub_keepStableLeader() {
         assertQuiet(3, Topology.HUB);
     }
 
     @Test // counterexample y2 in replication.md
-    @ScaledTest
+    @SystemTest
     void leaderThatCanSendButNotReceive_stepsDown() {
         assertQuiet(3, Topology.ONE_WAY);
     }
 
     @Test // counterexamples y3 and y4 in replication.md
-    @ScaledTest
+    @SystemTest
     void fiveNodesConnectedOnlyThroughHub_keepStableLeader() {
         assertQuiet(5, Topology.HUB);
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.SampledTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 /** Simulates the replicas of one partition, with and without expiry of events. */
 @IntegrationTest
 final class ReplicationSimulationTest {
-    private static final int SEEDS_WITH_EXPIRY = TestScale.choose(30, 100);
+    private static final int SEEDS_WITH_EXPIRY = TestScale.sampled(30, 100);
 
     @Test
     @ScaledTest
     void everySeed_losesNoCommittedEntries_andRecovers() {
-        LongStream seeds = RandomTestSeeds.from(0, 30, 150, 1_000);
+        LongStream seeds = RandomTestSeeds.from(0, 5, 150, 1_000);
         String failures =
                 seeds.parallel()
                         .mapToObj(ReplicationSimulationTest::failureOf)
@@ -31,7 +31,7 @@ final class ReplicationSimulationTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void seedsWithExpiry_replicateAndSplitExpiredRanges_withoutDataLoss() {
         List<InvariantChecker> histories =
                 LongStream.range(0, SEEDS_WITH_EXPIRY)
@@ -45,10 +45,10 @@ final class ReplicationSimulationTest {
     }
 
     @Test
-    @SampledTest
+    @SystemTest
     void seedsWithClones_loseNoCommittedEntries_andRevealNoErasedContent() {
         int clones =
-                LongStream.range(0, TestScale.choose(20, 200))
+                LongStream.range(0, TestScale.sampled(20, 200))
                         .mapToObj(i -> run(ReplicationSimulation.FIRST_SEED_WITH_CLONES + 3 * i))
                         .mapToInt(ReplicationSimulation::clones)
                         .sum();

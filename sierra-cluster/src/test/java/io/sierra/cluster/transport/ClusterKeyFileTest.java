@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -44,6 +45,7 @@ class ClusterKeyFileTest {
     }
 
     @Test
+    @SystemTest
     void explain_blamesTheKeyOnlyForARejectedCertificate() throws Exception {
         ClusterKeyFile.create(directory.resolve("own"));
         ClusterKeyFile.create(directory.resolve("other"));

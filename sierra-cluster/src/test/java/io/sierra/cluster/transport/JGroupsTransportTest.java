@@ -9,6 +9,7 @@ import io.sierra.cluster.transport.RecordingListener.Hello;
 import io.sierra.cluster.transport.RecordingListener.NodeDown;
 import io.sierra.cluster.transport.RecordingListener.ReceivedMessage;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -132,6 +133,7 @@ class JGroupsTransportTest {
     }
 
     @Test
+    @SystemTest
     void addressOfDepartedUnlistedNode_isNoLongerContacted() throws Exception {
         TestNode stays = start(0, null);
         int unlisted = firstPort + NODES;
@@ -156,6 +158,7 @@ class JGroupsTransportTest {
     }
 
     @Test
+    @SystemTest
     void onlyNodesWithTheSameKey_connect(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("key");
         Path otherKey = directory.resolve("other");

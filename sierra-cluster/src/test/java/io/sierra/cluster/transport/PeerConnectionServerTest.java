@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.SystemTest;
 import java.io.DataInput;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,6 +43,7 @@ final class PeerConnectionServerTest {
     }
 
     @Test
+    @SystemTest
     void stalledOutgoingHandshake_doesNotBlockIncomingConnection(@TempDir Path directory)
             throws Exception {
         Path key = directory.resolve("key");
