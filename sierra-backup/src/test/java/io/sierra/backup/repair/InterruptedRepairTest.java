@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts a server after an interrupted repair of corruption that no server has detected. */
+@SystemTest
 final class InterruptedRepairTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final int LOST = 3;
@@ -69,7 +70,6 @@ final class InterruptedRepairTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @SystemTest
     void partition_staysOfflineUntilTheRepairCompletes(boolean fromBackup) throws IOException {
         byte[] damaged = disk.bytesOf(0);
         RepairPlan plan =

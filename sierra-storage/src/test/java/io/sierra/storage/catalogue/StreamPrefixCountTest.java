@@ -16,7 +16,6 @@ import io.sierra.storage.testing.ManuallySteppedExecutors;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestStore;
 import io.sierra.storage.write.SegmentSizeThresholds;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
@@ -37,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests counts and lists of many streams, whose catalogue spans parts, merged files and memory. */
-@IntegrationTest
+@SystemTest
 final class StreamPrefixCountTest {
     private static final int PARTITIONS = 5;
     private static final int MAX_STEPS = 10_000;
@@ -138,7 +137,6 @@ final class StreamPrefixCountTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @SystemTest
     void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
         for (int round = 0; round < TestScale.sampled(52, 130); round++) {
@@ -172,7 +170,6 @@ final class StreamPrefixCountTest {
 
     /** A corrupt block in the middle of the range would fail the count if it were read. */
     @Test
-    @SystemTest
     void prefixCount_readsOnlyTheFirstAndLastBlocksOfItsRange() throws IOException {
         Random random = new Random(1);
         while (!disk.list(DIRECTORY).contains("0000000000-0000000003.cidx")) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Simulates a power loss at every I/O operation of flushing, merging and rebuilding. */
+@SystemTest
 class IndexCrashTest {
     private static final int FAN_OUT = 2;
     private static final int TASKS = 8;
@@ -33,7 +34,6 @@ class IndexCrashTest {
     /** Crashes while the fourth segment is flushed, merged with the third, then with the rest. */
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
-    @SystemTest
     void crashDuringFlushOrMerge_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
             throws IOException {
         boolean finished = false;
@@ -58,7 +58,6 @@ class IndexCrashTest {
 
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
-    @SystemTest
     void crashDuringRebuild_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
             throws IOException {
         boolean finished = false;

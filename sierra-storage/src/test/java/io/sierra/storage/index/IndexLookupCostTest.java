@@ -11,6 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Counts the filter probes and table searches of lookups in a bucket with 1,000 segments. */
+@SystemTest
 class IndexLookupCostTest {
     private static final int SEGMENTS = 1_000;
 
@@ -20,7 +21,6 @@ class IndexLookupCostTest {
     private static final long HOT_STREAM = 0x5DEE_CE66_D123_4567L;
 
     @Test
-    @SystemTest
     void lookups_probeFewFiltersAndRarelySearchTables() throws IOException {
         MemoryDevice device = new MemoryDevice();
         ManualExecutor sealing = new ManualExecutor();

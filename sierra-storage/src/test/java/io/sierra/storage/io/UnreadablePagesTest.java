@@ -15,7 +15,6 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.testing.TestEventFactory;
 import io.sierra.storage.testing.TestOptions;
 import io.sierra.storage.testing.TestStore;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -31,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests unreadable pages of a mapped file, in a child JVM because they could crash the process. */
-@IntegrationTest
+@SystemTest
 final class UnreadablePagesTest {
     private static final String SURVIVED = "survived";
     private static final String FRAMES = "frames";
@@ -41,7 +40,6 @@ final class UnreadablePagesTest {
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
-    @SystemTest
     void unreadableSegmentPage_failsTheReadWithoutCrashingTheJvm(String compilation)
             throws Exception {
         assertSurvives(compilation, FRAMES);
@@ -50,7 +48,6 @@ final class UnreadablePagesTest {
     /** The page may still have been readable at the first access. */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
-    @SystemTest
     void unreadableIndexPage_triggersARebuild(String compilation) throws Exception {
         assertSurvives(compilation, INDEX);
     }
