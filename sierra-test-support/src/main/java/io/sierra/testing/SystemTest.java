@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Marks a test that runs only in {@code ./mvnw -Psystem verify}, because it needs root, a database
- * server, a browser, containers or an earlier release, or takes more than about ten seconds.
+ * server, a browser, containers or an earlier release, takes more than about ten seconds, or sweeps
+ * over crash points, faults or seeds.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
