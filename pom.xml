@@ -61,19 +61,19 @@
     <!-- A module without documented types sets this to package. See the profile release. -->
     <emptyJavadoc.phase>none</emptyJavadoc.phase>
 
+    <!-- Each library and plugin is at its latest release, unless a comment gives the reason. -->
     <agrona.version>2.7.2</agrona.version>
-    <pcollections.version>5.0.0</pcollections.version>
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <error-prone.version>2.49.0</error-prone.version>
+    <error-prone.version>2.54.0</error-prone.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <h2.version>2.6.260</h2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hikari.version>7.1.0</hikari.version>
     <jackson.version>2.23.1</jackson.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <jackson3.version>3.3.1</jackson3.version>
     <jctools.version>4.0.7</jctools.version>
     <jedis.version>8.0.2</jedis.version>
     <jgroups.version>5.5.9.Final</jgroups.version>
@@ -81,21 +81,18 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kerby.version>2.1.2</kerby.version>
-    <kotlin.version>2.2.21</kotlin.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <logback.version>1.6.10</logback.version>
     <mariadb.version>4.0.0</mariadb.version>
-    <micrometer.version>1.16.9</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <mysql.version>26.10.0</mysql.version>
-    <!-- 4.2.19 and 4.2.20 lack some of the native artifacts. -->
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.4</nullaway.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The oldest line that the starter is for; examples/spring has the newest. -->
-    <spring-boot.version>4.0.10</spring-boot.version>
     <spring-data-redis.version>4.2.1</spring-data-redis.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
@@ -474,6 +471,7 @@
         <plugin>
           <groupId>org.jreleaser</groupId>
           <artifactId>jreleaser-maven-plugin</artifactId>
+          <!-- 1.26.0 does not resolve: jreleaser-engine and the jreleaser-config modules of that version are unavailable. -->
           <version>1.23.0</version>
         </plugin>
         <plugin>

@@ -16,8 +16,13 @@
     <!-- Programs that use this module may be on Java 17. -->
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
-    <!-- Those of Spring Boot, in place of the server's. -->
+    <!-- The oldest supported line of Spring Boot. examples/spring uses the latest release. -->
+    <spring-boot.version>4.0.10</spring-boot.version>
+    <!-- The versions that this Spring Boot manages. The other modules use the latest releases. -->
+    <jackson3.version>3.1.8</jackson3.version>
+    <kotlin.version>2.2.21</kotlin.version>
     <logback.version>1.5.38</logback.version>
+    <micrometer.version>1.16.9</micrometer.version>
     <prometheus.version>1.4.3</prometheus.version>
   </properties>
 

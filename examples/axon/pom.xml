@@ -11,6 +11,7 @@
   <properties>
     <maven.compiler.release>21</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Axon 5.0.2 changes the EventStorageEngine interface. -->
     <axon.version>5.0.1</axon.version>
     <sierra.version>0.12.0</sierra.version>
   </properties>

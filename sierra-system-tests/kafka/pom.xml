@@ -28,6 +28,7 @@
       <version>${kafka.version}</version>
     </dependency>
     <dependency>
+      <!-- Kafka uses SLF4J 1.7, which does not find the providers of SLF4J 2. -->
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>1.7.36</version>
