@@ -8,7 +8,6 @@ import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Supplier;
 import javax.inject.Named;
 import javax.inject.Singleton;
 import org.apache.maven.eventspy.AbstractEventSpy;
@@ -17,8 +16,9 @@ import org.apache.maven.plugin.MojoExecution;
 import org.apache.maven.project.MavenProject;
 
 /**
- * Prints the test results of each module, the progress of the build, and the total number of tests.
- * This class is an event spy, because Maven closes the spies after its own last line of output.
+ * Prints the progress of the build and the test results of each module, and finally the slowest
+ * plugins and test classes and the total number of tests. This class is an event spy, because Maven
+ * closes the spies after its own last line of output.
  */
 @Named
 @Singleton
@@ -26,8 +26,9 @@ public final class BuildReporter extends AbstractEventSpy {
     private static final int PROGRESS_INTERVAL_SECONDS = 30;
 
     private final long startNanos = System.nanoTime();
-    private final Map<String, Supplier<String>> activities = new ConcurrentSkipListMap<>();
-    private final Map<String, SurefireReports> testRuns = new ConcurrentSkipListMap<>();
+    private final Map<String, RunningGoal> goalsByModule = new ConcurrentSkipListMap<>();
+    private final TimeRanking pluginTimes = new TimeRanking("Slowest plugins, in all modules:");
+    private final TimeRanking classTimes = new TimeRanking("Slowest test classes:");
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private TestCounts total = TestCounts.NONE;
     private boolean hasFailed;
@@ -38,20 +39,21 @@ public final class BuildReporter extends AbstractEventSpy {
     }
 
     void goalStarted(MavenProject module, MojoExecution goal) {
-        activities.put(module.getArtifactId(), goal::getGoal);
+        goalsByModule.put(module.getArtifactId(), new RunningGoal(module, goal));
     }
 
-    void testsStarted(MavenProject module) {
-        SurefireReports reports = new SurefireReports(module);
-        testRuns.put(module.getArtifactId(), reports);
-        activities.put(module.getArtifactId(), () -> reports.classCount() + " test classes done");
-    }
-
-    /** Ends the module's current activity, and prints the results if the module ran tests. */
+    /** Ends the module's current goal, and prints the results if the goal ran tests. */
     synchronized void goalEnded(MavenProject module) {
-        activities.remove(module.getArtifactId());
-        SurefireReports reports = testRuns.remove(module.getArtifactId());
-        TestCounts counts = reports == null ? TestCounts.NONE : reports.counts();
+        RunningGoal goal = goalsByModule.remove(module.getArtifactId());
+        if (goal == null) {
+            return;
+        }
+        pluginTimes.add(goal.name(), goal.elapsed());
+        TestCounts counts = TestCounts.NONE;
+        for (TestClassReport report : goal.readTestReports()) {
+            classTimes.add(report.className(), report.time());
+            counts = counts.plus(report.counts());
+        }
         if (counts.all() > 0) {
             System.out.println(module.getArtifactId() + ": " + counts);
             total = total.plus(counts);
@@ -68,6 +70,8 @@ public final class BuildReporter extends AbstractEventSpy {
     @Override
     public synchronized void close() {
         timer.shutdownNow();
+        pluginTimes.print();
+        classTimes.print();
         System.out.println(
                 "Total: "
                         + total.all()
@@ -80,7 +84,7 @@ public final class BuildReporter extends AbstractEventSpy {
         long seconds = NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
         StringJoiner line =
                 new StringJoiner(", ", String.format("[%d:%02d] ", seconds / 60, seconds % 60), "");
-        activities.forEach((module, activity) -> line.add(module + " (" + activity.get() + ")"));
+        goalsByModule.forEach((module, goal) -> line.add(module + " (" + goal.progress() + ")"));
         System.out.println(line);
     }
 }

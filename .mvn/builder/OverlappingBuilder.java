@@ -118,12 +118,10 @@ public final class OverlappingBuilder implements Builder {
         } else if ("verify".equals(goal.getLifecyclePhase())) {
             awaitDependencies(session, project, finished);
         }
-        if (goal.getArtifactId().equals("maven-surefire-plugin")) {
+        if (RunningGoal.runsTests(goal)) {
             testJvms.acquire(project, goal);
-            reporter.testsStarted(project);
-        } else {
-            reporter.goalStarted(project, goal);
         }
+        reporter.goalStarted(project, goal);
     }
 
     private void goalEnded(MavenProject project) {
