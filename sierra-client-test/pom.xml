@@ -10,7 +10,12 @@
   </parent>
   <artifactId>sierra-client-test</artifactId>
   <name>SierraDB client, for tests</name>
-  <description>Test support for applications: scenarios for deciders, and an in-memory store. The tests of sierra-client that need a server also belong here.</description>
+  <description>Test support for applications: scenarios for deciders, and an in-memory store.</description>
+
+  <!--
+    Also holds most tests of sierra-client. They need a server or the in-memory store, and both depend on
+    sierra-client, so that module cannot use them.
+  -->
 
   <properties>
     <tests.forks>2</tests.forks>

@@ -12,6 +12,8 @@
   <name>SierraDB server</name>
   <description>The server: connections, commands, access control, retention, the admin port and the sierradb executable. Code that the consumer groups or the tools also need belongs in sierra-server-common.</description>
 
+  <!-- Also holds the tests of sierra-tools that need a server, because sierra-tools cannot depend on this module. -->
+
   <properties>
     <tests.forks>4</tests.forks>
   </properties>
