@@ -10,7 +10,7 @@ declare -A command_of inputs_of
 ignores_records=
 fails_on_skip=
 logs=$PWD/target/checks
-# Holds the files NAME.result and NAME.skips, and the temporary files of the checks.
+# Holds the files NAME.started, NAME.result and NAME.skips, and the temporary files of the checks.
 work=$(mktemp -d)
 process_groups=()
 
@@ -125,14 +125,17 @@ run_check() { # check
   fi
 }
 
+# A check that two queues name runs in the queue that reaches it first.
 run_in_turn() { # checks
   local name
   for name; do
-    if is_selected "$name"; then
+    if is_selected "$name" && mkdir "$work/$name.started" 2>/dev/null; then
       run_check "$name"
     fi
   done
 }
+
+has_passed() { grep -qs ^passed "$work/$1.result"; }
 
 has_failed() { grep -qs ^FAILED "$work/$1.result"; }
 
@@ -173,7 +176,7 @@ summarize() {
     printf '%-26s %s\n' "$name" "$(tail -n 1 "$work/$name.result")"
     if has_failed "$name"; then
       failed+=("$name")
-    elif grep -q ^passed "$work/$name.result"; then
+    elif has_passed "$name"; then
       passed=$((passed + 1))
     fi
   done

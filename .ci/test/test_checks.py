@@ -24,8 +24,10 @@ check pages 'step pages' docs
 check lint 'step lint' .
 read_arguments "$@"
 lock_clone
-in_background run_in_turn "${checks[@]}"
-wait $! || true
+for _ in $(seq "${QUEUES:-1}"); do
+  in_background run_in_turn "${checks[@]}"
+done
+wait
 summarize
 """
 ALL = ["always", "code", "pages", "lint"]
@@ -153,6 +155,9 @@ class ChecksTest(unittest.TestCase):
     def test_killed_queue_fails_its_remaining_checks(self):
         self.run_checks(ON_pages="kill -KILL 0", status=1)
         self.assertIn("checks: 2 passed, 2 failed", self.output)
+
+    def test_check_in_two_queues_runs_once(self):
+        self.assertCountEqual(self.run_checks("--all", QUEUES="2"), ALL)
 
     def test_skips_are_recorded_and_listed_again(self):
         self.run_checks(ON_code="echo SKIPPED: no browser")
