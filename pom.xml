@@ -110,7 +110,9 @@
     <tests.reports>surefire-reports</tests.reports>
     <tests.fullScale>false</tests.fullScale>
     <tests.exhaustive>false</tests.exhaustive>
-    <tests.system.excluded>true</tests.system.excluded>
+    <!-- The profiles that run system tests set the phases of what only those tests use. A release also needs the package. -->
+    <kotlin.phase>none</kotlin.phase>
+    <debian.phase>none</debian.phase>
     <!-- Hundreds of tests log in. Exhaustive runs hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
     <!-- Unwritten indexes at which appends get MAILBOXFULL. Empty for the production limit. -->
@@ -119,6 +121,8 @@
     <sierra.docs.update>false</sierra.docs.update>
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
+    <!-- For modules whose tests keep a processor busy. -->
+    <tests.busyForks>2</tests.busyForks>
     <!-- More than one, because many tests wait for timers, disks or other processes. -->
     <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
     <!-- If true, ./mvnw verify tries to set tests.tmpdir to a memory file system. See MemoryDirectory. -->
@@ -670,6 +674,8 @@
       <properties>
         <tests.unit.phase>none</tests.unit.phase>
         <tests.integration.tags>!system</tests.integration.tags>
+        <!-- Other modules use the other processors, and each further JVM loads and compiles the same code again. -->
+        <tests.busyForks>1</tests.busyForks>
       </properties>
     </profile>
     <profile>
@@ -681,7 +687,8 @@
         <tests.reports>surefire-reports/system</tests.reports>
         <tests.fullScale>true</tests.fullScale>
         <tests.inMemory>false</tests.inMemory>
-        <tests.system.excluded>false</tests.system.excluded>
+        <kotlin.phase>process-test-classes</kotlin.phase>
+        <debian.phase>package</debian.phase>
         <tests.passwordIterations/>
       </properties>
     </profile>
@@ -707,7 +714,8 @@
         <tests.reports>surefire-reports</tests.reports>
         <tests.integration.phase>none</tests.integration.phase>
         <tests.integration.tags/>
-        <tests.system.excluded>false</tests.system.excluded>
+        <kotlin.phase>process-test-classes</kotlin.phase>
+        <debian.phase>package</debian.phase>
       </properties>
     </profile>
     <profile>
@@ -856,6 +864,9 @@
     <profile>
       <!-- What bin/release deploys beside the jars. -->
       <id>release</id>
+      <properties>
+        <debian.phase>package</debian.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -16,7 +16,7 @@
     <!-- The module has no documented type. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <emptyJavadoc.phase>package</emptyJavadoc.phase>
-    <tests.forks>2</tests.forks>
+    <tests.forks>${tests.busyForks}</tests.forks>
     <tests.pendingSealLimit/>
   </properties>
 

@@ -11,7 +11,7 @@
   <artifactId>sierra-dist</artifactId>
   <packaging>pom</packaging>
   <name>SierraDB packages</name>
-  <description>The release archive for Linux, macOS and WSL, and the Debian package. Packaging files and the tests of an installation belong here.</description>
+  <description>The release archive for Linux, macOS and WSL, and the Debian package, which only releases and system tests build. Packaging files and the tests of an installation belong here.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -50,7 +50,7 @@
           <execution>
             <!-- Writes the publisher and the version into Debian's files. -->
             <id>debian-files</id>
-            <phase>prepare-package</phase>
+            <phase>${debian.phase}</phase>
             <goals>
               <goal>run</goal>
             </goals>
@@ -114,7 +114,7 @@
         <executions>
           <execution>
             <id>debian</id>
-            <phase>package</phase>
+            <phase>${debian.phase}</phase>
             <goals>
               <goal>jdeb</goal>
             </goals>

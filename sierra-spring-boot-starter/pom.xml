@@ -267,13 +267,13 @@
             <executions>
               <execution>
                 <id>kotlin-for-tests</id>
-                <phase>process-test-classes</phase>
+                <phase>${kotlin.phase}</phase>
                 <goals>
                   <goal>test-compile</goal>
                 </goals>
                 <configuration>
-                  <!-- Only system tests use the Kotlin sources. -->
-                  <skip>${tests.system.excluded}</skip>
+                  <!-- True if this module is built only as a dependency. -->
+                  <skip>${skipTests}</skip>
                   <sourceDirs>
                     <sourceDir>src/test/kotlin</sourceDir>
                   </sourceDirs>

@@ -13,7 +13,7 @@
   <description>The storage engine: segments, indexes and erasure. The engine needs no server or network, so an application can embed it.</description>
 
   <properties>
-    <tests.forks>2</tests.forks>
+    <tests.forks>${tests.busyForks}</tests.forks>
     <tests.pendingSealLimit/>
   </properties>
 

@@ -3,7 +3,8 @@ package io.sierra.dist;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ReadsManual;
+import io.sierra.testing.SystemTest;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,7 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the effects that the Debian package would have on a system. */
-@IntegrationTest
+@SystemTest
+@ReadsManual
 class DebianPackageTest {
     private static final Map<String, Entry> CONTROL = new TreeMap<>();
     private static final Map<String, Entry> DATA = new TreeMap<>();

@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.sierra.dist.ScriptRunner.Result;
 import io.sierra.dist.ScriptRunner.Running;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests {@code bin/install-jdk} through the launchers, against a mock of Adoptium and fake conda
  * clients. The copy of the project requires JDK 99, so that no JDK of this machine qualifies.
  */
-@IntegrationTest
+@SystemTest
 class JdkInstallerTest {
     private static final String HINT = "A JDK of version 99 or later is needed";
     private static final String TOOLS =

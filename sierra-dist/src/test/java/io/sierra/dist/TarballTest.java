@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ReadsManual;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the distribution tarball, installed under a path that contains a space. */
 @IntegrationTest
+@ReadsManual
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TarballTest {
     private static final Pattern PROMPT =
@@ -37,9 +42,18 @@ class TarballTest {
     @BeforeAll
     static void install() throws Exception {
         installation = UnpackedTarball.in(Files.createDirectory(folder.resolve("my programs")));
+        if (!TestScale.isFull()) {
+            // An empty archive keeps the launcher from creating one, which takes seconds.
+            Files.createFile(cdsArchive());
+        }
+    }
+
+    private static Path cdsArchive() {
+        return installation.home().resolve("sierra-server.jsa");
     }
 
     @Test
+    @ScaledTest
     @Order(1) // creates the CDS archive, which speeds up the other tests
     void quickstartSession_works() throws Exception {
         List<String> commands = firstSession();
@@ -53,12 +67,14 @@ class TarballTest {
             assertThat(server.stop()).isZero();
         }
         assertThat(folder.resolve("user/.local/share/sierradb/db/meta.json")).exists();
-        awaitCdsArchive();
+        if (TestScale.isFull()) {
+            awaitCdsArchive();
+        }
     }
 
     /** Waits for the CDS archive, which the first startup creates in the background. */
     private static void awaitCdsArchive() throws InterruptedException {
-        Path archive = installation.home().resolve("sierra-server.jsa");
+        Path archive = cdsArchive();
         for (int i = 0; i < 6_000 && !Files.exists(archive); i++) {
             Thread.sleep(10);
         }
@@ -67,6 +83,7 @@ class TarballTest {
 
     /** Simulates a {@code /tmp} that is mounted noexec. */
     @Test
+    @SystemTest
     @EnabledOnOs(
             value = OS.LINUX,
             architectures = {"amd64", "aarch64"})
@@ -84,6 +101,7 @@ class TarballTest {
     }
 
     @Test
+    @SystemTest
     void zstdWithoutItsNativeLibrary_failsAtStartup() throws Exception {
         ProcessBuilder builder = installation.sierradb(folder.resolve("no zstd"));
         builder.environment().put("SIERRA_JAVA_OPTS", "-DZstdNativePath=" + folder.resolve("none"));
@@ -115,6 +133,7 @@ class TarballTest {
     }
 
     @Test
+    @SystemTest
     @EnabledOnOs(OS.LINUX)
     void systemdService_readsTheInstalledConfig_andSignalsReadiness() throws Exception {
         Files.writeString(
@@ -141,6 +160,7 @@ class TarballTest {
     }
 
     @Test
+    @SystemTest
     void systemdService_withAnInvalidJvmFlag_isNotRestarted() throws Exception {
         ProcessBuilder service = installation.sierradb(folder.resolve("invalid flag"));
         service.environment().put("NOTIFY_SOCKET", folder.resolve("unused").toString());
