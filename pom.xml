@@ -97,8 +97,13 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
 
-    <!-- One line, because javac takes a plugin and its options as one argument. -->
-    <error-prone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF</error-prone.plugin>
+    <!--
+      One line, because javac takes a plugin and its options as one argument. Some checks do not suit this code:
+      ExposedPrivateType         reports parameterized tests that take a private enum.
+      InvalidSnippet             reports snippets from external files, which have no body.
+      MixedMutabilityReturnType  reports methods that return List.of() if they find nothing.
+    -->
+    <error-prone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF -Xep:ByteBufferBackingArray:OFF -Xep:ExposedPrivateType:OFF -Xep:InvalidSnippet:OFF -Xep:MixedMutabilityReturnType:OFF</error-prone.plugin>
 
     <!-- What Agrona, Netty and mapped files want of the JVM, so that no warning greets the user. -->
     <jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
