@@ -147,7 +147,7 @@ class DocumentedApiTest {
     }
 
     private static List<String> previousClassPath() throws IOException, InterruptedException {
-        Path release = ReleaseBuilder.buildWithLibraries(Path.of(".."), ReleaseBuilder.PREVIOUS);
+        Path release = ReleaseBuilder.build(Path.of(".."), ReleaseBuilder.PREVIOUS);
         try (Stream<Path> modules = Files.list(release)) {
             return modules.map(module -> module.resolve("target/unchecked/classes"))
                     .filter(Files::isDirectory)

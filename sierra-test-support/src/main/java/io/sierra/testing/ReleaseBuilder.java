@@ -43,24 +43,17 @@ public final class ReleaseBuilder {
     private ReleaseBuilder() {}
 
     /**
-     * Builds the server of a release unless it exists already. Skips the test if the clone lacks
-     * the commit.
+     * Builds the server of a release unless it exists already. The build of {@link #PREVIOUS}
+     * includes the libraries for applications. Skips the test if the clone lacks the commit.
      *
      * @param home the project's directory
      * @return the directory of the release
      */
-    public static Path build(Path home, String commit) throws IOException, InterruptedException {
-        return build(home, commit, "", "sierra-server");
-    }
-
-    /** Like {@link #build(Path, String)}, but also builds the libraries for applications. */
-    public static Path buildWithLibraries(Path home, String commit)
+    public static synchronized Path build(Path home, String commit)
             throws IOException, InterruptedException {
-        return build(home, commit, "-libraries", "!sierra-bench,!sierra-system-tests");
-    }
-
-    private static synchronized Path build(Path home, String commit, String suffix, String modules)
-            throws IOException, InterruptedException {
+        boolean hasLibraries = commit.equals(PREVIOUS);
+        String suffix = hasLibraries ? "-libraries" : "";
+        String modules = hasLibraries ? "!sierra-bench,!sierra-system-tests" : "sierra-server";
         String id = run(RESOLVE, home.toString(), commit);
         assumeTrue(!id.isEmpty(), "commit " + commit + " is not in this clone");
         Path directory = Files.createDirectories(cache()).resolve(id + suffix);
