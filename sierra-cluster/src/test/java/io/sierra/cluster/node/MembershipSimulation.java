@@ -262,6 +262,7 @@ public final class MembershipSimulation {
         }
         List<SimulatedMachine> apart = someOf(members, members.size() / 2);
         apart.forEach(machine -> machine.network = APART);
+        @SuppressWarnings("UndefinedEquals") // each removal has its own future
         Map<Future<Boolean>, SimulatedMachine> removals = new LinkedHashMap<>();
         for (int i = 0; i < 4 && members.size() > 3 + removals.size() / 2; i++) {
             pause(isOneIn(3) ? 5 * SECOND : 100 * MILLI);

@@ -153,7 +153,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
         boolean isNear =
-                reader.nearby() == reader
+                reader.nearby().equals(reader)
                         || availability.areNear(partitionIds.length)
                         || IntStream.of(partitionIds).allMatch(reader::isNear);
         return isNear ? threads : remoteReadThreads;
@@ -165,7 +165,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
 
     private void scheduleWatchRenewal() {
         WatchListener listener = publisher.watchListener();
-        if (listener == WatchListener.NONE) {
+        if (WatchListener.NONE.equals(listener)) {
             return;
         }
         var _ =

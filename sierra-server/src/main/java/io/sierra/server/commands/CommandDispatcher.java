@@ -320,7 +320,7 @@ public final class CommandDispatcher implements RequestHandler {
     /** Defers a request that needs a {@link ReadBarrierPrecheck}, and returns true if so. */
     private boolean defersForLatest(CommandEntry command, Request.Follow follow, Arguments words) {
         StalenessGuard guard = stalenessGuard();
-        if (guard == StalenessGuard.NONE) {
+        if (StalenessGuard.NONE.equals(guard)) {
             return false;
         }
         int[] partitionIds =

@@ -40,7 +40,7 @@ record DivergenceCheck(Node node, StalenessGuard guard) {
             return true;
         }
         if (jumps.isEmpty()) { // a node that lags may not know the jump yet
-            return guard != StalenessGuard.NONE && mayPrecedeJump(position, watermark);
+            return !StalenessGuard.NONE.equals(guard) && mayPrecedeJump(position, watermark);
         }
         return stream == null
                 ? jumps.divergenceAt(position.next(), watermark) != null

@@ -26,7 +26,7 @@ final class ConfirmedPartitions {
     /** Passes a barrier for each partition. Blocks. */
     static ConfirmedPartitions await(Node node, StalenessGuard guard) {
         ConfirmedPartitions result = new ConfirmedPartitions();
-        if (guard == StalenessGuard.NONE) {
+        if (StalenessGuard.NONE.equals(guard)) {
             return result;
         }
         Map<Integer, CompletableFuture<@Nullable Failure>> barriers = new HashMap<>();
