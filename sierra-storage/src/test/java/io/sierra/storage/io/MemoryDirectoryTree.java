@@ -70,6 +70,7 @@ final class MemoryDirectoryTree {
         }
 
         /** Applies this change, unless it deletes a directory that still has entries. */
+        @SuppressWarnings("ReferenceEquality") // all directories are equal
         void applyTo(SortedMap<String, Node> names) {
             if (to.isEmpty() && hasEntries(names, from)) return;
             if (movesDirectory()) {
