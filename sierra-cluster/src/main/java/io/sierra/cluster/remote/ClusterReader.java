@@ -18,7 +18,6 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.PartitionScan;
@@ -26,6 +25,7 @@ import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.SequenceJumpCache;
 import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.StreamListNotReadyException;
@@ -312,6 +312,7 @@ final class ClusterReader implements EventReader {
                                 scan(
                                         rest,
                                         left,
+                                        ScanSkipPolicy.NONE,
                                         visitor,
                                         request,
                                         EventPage::streamVersion,
@@ -320,18 +321,30 @@ final class ClusterReader implements EventReader {
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         ResumableScan progress =
                 new ResumableScan(range, count, visitor, EventView::partitionSequence);
         return read(
                 partitionId,
                 watermark,
-                () -> store.scanPartition(partitionId, range, count, watermark, progress),
+                () ->
+                        store.scanPartition(
+                                partitionId,
+                                range,
+                                count,
+                                watermark,
+                                progress.tracking(skips),
+                                progress),
                 wait ->
                         progress.resume((rest, left) ->
                                 scanRemotePartition(
-                                        partitionId, rest, left, watermark, visitor, wait)));
+                                        partitionId, rest, left, watermark, skips, visitor, wait)));
     }
 
     private long scanRemotePartition(
@@ -339,6 +352,7 @@ final class ClusterReader implements EventReader {
             ScanRange range,
             long count,
             long watermark,
+            ScanSkipPolicy skips,
             EventVisitor visitor,
             Duration wait)
             throws IOException {
@@ -349,10 +363,9 @@ final class ClusterReader implements EventReader {
         return scan(
                 range,
                 count,
+                skips,
                 visitor,
-                (rest, left) ->
-                        new ReadRequest.PartitionEvents(
-                                part, rest, left, FilteringEventVisitor.queryOf(visitor)),
+                (rest, left) -> new ReadRequest.PartitionEvents(part, rest, left, skips.query()),
                 EventPage::partitionSequence,
                 wait);
     }
@@ -427,18 +440,19 @@ final class ClusterReader implements EventReader {
     /**
      * Scans a range remotely; returns the position at which to continue, or {@link
      * ScanRange#NO_MORE}. The other node pauses among expired events, and this scan then pauses too
-     * if its visitor permits that. A filtered scan ends with the first response that omits an
-     * event, because that response may have used up the read budget of a page.
+     * if its policy permits that. A filtered scan ends with the first response that omits an event,
+     * because that response may have used up the read budget of a page.
      */
     private long scan(
             ScanRange range,
             long count,
+            ScanSkipPolicy skips,
             EventVisitor visitor,
             ScanRequestFactory rest,
             PositionExtractor position,
             Duration wait)
             throws IOException {
-        ScanSkipBudget budget = FilteringEventVisitor.skipBudgetOf(visitor);
+        ScanSkipBudget budget = skips.budget();
         int step = range.isBackwards() ? -1 : 1;
         ScanRange wanted = range;
         long left = count;
@@ -453,7 +467,7 @@ final class ClusterReader implements EventReader {
                     if (!page.isSkipped()) {
                         afterLastEvent = position.of(page) + step;
                         left = visitor.onEvent(page) ? left - 1 : 0;
-                    } else if (!((FilteringEventVisitor) visitor)
+                    } else if (!skips.listener()
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {
                         left = 0;
                     }

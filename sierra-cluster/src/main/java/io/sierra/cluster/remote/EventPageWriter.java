@@ -2,17 +2,17 @@ package io.sierra.cluster.remote;
 
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
-import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.util.concurrent.Semaphore;
 
 /**
  * Writes the events of one response as an {@link EventPage}. Close it once the response is sent.
  */
-final class EventPageWriter implements FilteringEventVisitor, AutoCloseable {
+final class EventPageWriter implements EventVisitor, AutoCloseable {
     private final MessageWriter out;
     private final long allowedBytes;
-    private final IndexQuery query;
+
     private final Semaphore largeResponses;
     private boolean hasPermit;
     private int refusedBytes;
@@ -23,9 +23,8 @@ final class EventPageWriter implements FilteringEventVisitor, AutoCloseable {
      * @param allowedBytes the longest response for which the requesting node has memory
      * @param largeResponses limits the large responses that this node builds at a time
      */
-    EventPageWriter(
-            MessageWriter out, long allowedBytes, IndexQuery query, Semaphore largeResponses) {
-        this.query = query;
+    EventPageWriter(MessageWriter out, long allowedBytes, Semaphore largeResponses) {
+
         this.out = out;
         this.allowedBytes = allowedBytes;
         this.largeResponses = largeResponses;
@@ -48,13 +47,8 @@ final class EventPageWriter implements FilteringEventVisitor, AutoCloseable {
         return out.lengthBytes() < RemoteReadService.PAGE_BYTES;
     }
 
-    @Override
-    public IndexQuery query() {
-        return query;
-    }
-
-    @Override
-    public boolean onSkipped(long first, long end) {
+    /** See {@link ScanSkipPolicy.Listener}. */
+    boolean onSkipped(long first, long end) {
         EventPage.writeSkipped(first, end, out);
         return true;
     }

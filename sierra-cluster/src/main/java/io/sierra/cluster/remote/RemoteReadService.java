@@ -12,7 +12,7 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StreamListNotReadyException;
 import java.io.IOException;
 import java.util.List;
@@ -105,8 +105,7 @@ final class RemoteReadService implements AutoCloseable {
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
         MessageWriter found = ReadResponse.begin(number).code(ReadResponse.FOUND);
-        try (EventPageWriter page =
-                new EventPageWriter(found, allowedBytes, request.query(), largeResponses)) {
+        try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
             send(node, buildResponse(request, number, found, page));
         } catch (ReaderPoolGuard.InArchiveException _) {
             archiveThreads.handOver(
@@ -166,7 +165,7 @@ final class RemoteReadService implements AutoCloseable {
         return null;
     }
 
-    private long executeRead(ReadRequest request, MessageWriter out, EventVisitor page)
+    private long executeRead(ReadRequest request, MessageWriter out, EventPageWriter page)
             throws IOException {
         return switch (request) {
             case ReadRequest.StreamEvents asked ->
@@ -183,7 +182,9 @@ final class RemoteReadService implements AutoCloseable {
                             asked.range(),
                             asked.count(),
                             asked.part().end(),
-                            new SkipLimitedEventVisitor(page, new ScanSkipBudget()));
+                            ScanSkipPolicy.of(asked.query(), page::onSkipped)
+                                    .withBudget(new ScanSkipBudget()),
+                            page);
             case ReadRequest.ScanBatch batch -> {
                 new ScanBatchReader(
                                 store,

@@ -2,19 +2,16 @@ package io.sierra.cluster.remote;
 
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how far a scan of the local store has delivered its events, so that another replica can
  * continue the scan if it fails.
  */
-final class ResumableScan implements FilteringEventVisitor {
+final class ResumableScan implements EventVisitor {
     private final ScanRange range;
     private final EventVisitor visitor;
     private final ToLongFunction<EventView> position;
@@ -36,22 +33,17 @@ final class ResumableScan implements FilteringEventVisitor {
         this.remaining = count;
     }
 
-    @Override
-    public IndexQuery query() {
-        return FilteringEventVisitor.queryOf(visitor);
-    }
-
-    @Override
-    public @Nullable ScanSkipBudget skipBudget() {
-        return FilteringEventVisitor.skipBudgetOf(visitor);
-    }
-
-    @Override
-    public boolean onSkipped(long first, long end) {
-        next = end;
-        boolean wantsMore = ((FilteringEventVisitor) visitor).onSkipped(first, end);
-        remaining = wantsMore ? remaining : 0;
-        return wantsMore;
+    /** Returns a policy for the local scan, whose skipped ranges count as delivered. */
+    ScanSkipPolicy tracking(ScanSkipPolicy skips) {
+        if (skips.query().isAll()) {
+            return skips;
+        }
+        return skips.withListener((first, end) -> {
+            next = end;
+            boolean wantsMore = skips.listener().onSkipped(first, end);
+            remaining = wantsMore ? remaining : 0;
+            return wantsMore;
+        });
     }
 
     @Override

@@ -3,11 +3,11 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * partition id, the sequence at which to continue, the time of the last event, and an {@link
  * EventPage}. A chunk that does not advance means that the partition needs a request of its own.
  */
-final class ScanBatchReader implements FilteringEventVisitor {
+final class ScanBatchReader implements EventVisitor {
     /** A larger event is worth a request of its own. */
     private static final int MAX_EVENT_BYTES = 32 << 10;
 
@@ -32,6 +32,7 @@ final class ScanBatchReader implements FilteringEventVisitor {
     private final ReadRequest.ScanBatch batch;
     private final Predicate<PartitionScan> isAvailable;
     private final ScanSkipBudget skips = new ScanSkipBudget();
+    private final ScanSkipPolicy policy;
     private MessageWriter chunk = new MessageWriter(0);
     private long eventsLeft;
     private long lastNanos;
@@ -44,6 +45,7 @@ final class ScanBatchReader implements FilteringEventVisitor {
         this.store = store;
         this.batch = batch;
         this.isAvailable = isAvailable;
+        this.policy = ScanSkipPolicy.of(batch.query(), this::onSkipped).withBudget(skips);
     }
 
     void writeTo(MessageWriter out) throws IOException {
@@ -78,7 +80,12 @@ final class ScanBatchReader implements FilteringEventVisitor {
             if (isAvailable.test(scan)) {
                 long next =
                         store.scanPartition(
-                                scan.partitionId(), scan.range(), count, scan.watermark(), this);
+                                scan.partitionId(),
+                                scan.range(),
+                                count,
+                                scan.watermark(),
+                                policy,
+                                this);
                 if (isAvailable.test(scan)) {
                     return hasRefused ? endAtLastEvent() : next;
                 }
@@ -103,18 +110,7 @@ final class ScanBatchReader implements FilteringEventVisitor {
         return afterLastEvent;
     }
 
-    @Override
-    public IndexQuery query() {
-        return batch.query();
-    }
-
-    @Override
-    public ScanSkipBudget skipBudget() {
-        return skips;
-    }
-
-    @Override
-    public boolean onSkipped(long first, long end) {
+    private boolean onSkipped(long first, long end) {
         EventPage.writeSkipped(first, end, chunk);
         return true;
     }

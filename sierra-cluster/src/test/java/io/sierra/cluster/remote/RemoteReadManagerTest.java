@@ -28,7 +28,7 @@ import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
@@ -554,7 +554,8 @@ final class RemoteReadManagerTest {
                                     rest,
                                     5,
                                     end,
-                                    new SkipLimitedEventVisitor(visitor, skips)))
+                                    ScanSkipPolicy.NONE.withBudget(skips),
+                                    visitor))
                     .isEqualTo(EVENTS + ScanSkipBudget.SLICE_STEPS);
             assertThat(skips.isSpent()).isTrue();
         }
@@ -601,8 +602,8 @@ final class RemoteReadManagerTest {
                         ScanRange.ascending(EVENTS, end),
                         2,
                         end + 1,
-                        new SkipLimitedEventVisitor(
-                                event -> sequences.add(event.partitionSequence()), skips));
+                        ScanSkipPolicy.NONE.withBudget(skips),
+                        event -> sequences.add(event.partitionSequence()));
 
         assertThat(sequences).containsExactly((long) EVENTS, end - 1);
         assertThat(skips.isSpent()).isFalse();

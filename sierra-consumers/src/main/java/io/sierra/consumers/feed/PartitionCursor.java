@@ -5,12 +5,12 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ReaderPoolGuard;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.SequenceJumps;
-import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * One input of the {@link FeedMerger}: reads, encodes and buffers the next events of one partition,
  * in batches, for one {@code EFEED} reply.
  */
-final class PartitionCursor implements FilteringEventVisitor {
+final class PartitionCursor implements EventVisitor {
     private static final int MIN_BATCH = 2;
     private static final int MAX_BATCH = 1_024;
 
@@ -189,9 +189,20 @@ final class PartitionCursor implements FilteringEventVisitor {
                 reader.isPrefetched(partitionId, unread)
                         ? 1
                         : Math.clamp(count, MIN_BATCH, MAX_BATCH);
+        ScanSkipPolicy policy =
+                new ScanSkipPolicy(
+                        pageGaps.query(),
+                        this::onSkipped,
+                        buffer.isEmpty() ? skips : readAheadSkips,
+                        readAheadSkips);
         long next =
                 reader.scanPartition(
-                        partitionId, ScanRange.ascending(unread, end - 1), limit, end, this);
+                        partitionId,
+                        ScanRange.ascending(unread, end - 1),
+                        limit,
+                        end,
+                        policy,
+                        this);
         if (next == ScanRange.NO_MORE) {
             unread = end;
         } else {
@@ -304,18 +315,7 @@ final class PartitionCursor implements FilteringEventVisitor {
         }
     }
 
-    @Override
-    public IndexQuery query() {
-        return pageGaps.query();
-    }
-
-    @Override
-    public ScanSkipBudget skipBudget() {
-        return buffer.isEmpty() ? skips : readAheadSkips;
-    }
-
-    @Override
-    public boolean onSkipped(long first, long skippedEnd) {
+    private boolean onSkipped(long first, long skippedEnd) {
         addGapBefore(first);
         unread = skippedEnd;
         hasSkipped = true;

@@ -2,10 +2,10 @@ package io.sierra.consumers.feed;
 
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -108,10 +108,11 @@ final class PartitionMergeTimeResolver {
         // Another node may pause before the end of the window.
         for (boolean isPaused = true; isPaused && next < search.end; ) {
             long count = search.end - next;
-            SkipLimitedEventVisitor pausing =
-                    new SkipLimitedEventVisitor(search, new ScanSkipBudget(count));
-            next = reader.scanPartition(partitionId, range.from(next), count, end, pausing);
-            isPaused = next != ScanRange.NO_MORE && pausing.wantsMore();
+            ScanSkipPolicy skips =
+                    ScanSkipPolicy.of(IndexQuery.SERVER_TIMES, search::onSkipped)
+                            .withBudget(new ScanSkipBudget(count));
+            next = reader.scanPartition(partitionId, range.from(next), count, end, skips, search);
+            isPaused = next != ScanRange.NO_MORE && search.wantsMore;
         }
         if (search.bytes >= MAX_SEARCH_BYTES) {
             nextSearch = sequence + (searchedTo - sequence) / 2;
@@ -121,38 +122,36 @@ final class PartitionMergeTimeResolver {
     }
 
     /** Searches a half-open range. Only a skip of the index extends beyond the range. */
-    private final class Search implements FilteringEventVisitor {
+    private final class Search implements EventVisitor {
         final long first;
         final long end;
         long bytes;
+        boolean wantsMore = true;
 
         Search(long first, long end) {
             this.first = first;
             this.end = end;
         }
 
-        @Override
-        public IndexQuery query() {
-            return IndexQuery.SERVER_TIMES;
-        }
-
-        @Override
-        public boolean onSkipped(long firstSkipped, long skippedEnd) {
+        boolean onSkipped(long firstSkipped, long skippedEnd) {
             searchedTo = skippedEnd;
-            return searchedTo < end;
+            wantsMore = searchedTo < end;
+            return wantsMore;
         }
 
         @Override
         public boolean onEvent(EventView event) {
             if (event.partitionSequence() >= end) {
                 searchedTo = event.partitionSequence();
+                wantsMore = false;
                 return false;
             }
             FeedEventHeader header = FeedEventHeader.of(event);
             found = header.hasServerTime() ? header : null;
             searchedTo = header.sequence() + (found == null ? 1 : 0);
             bytes += header.sequence() == first ? 0 : header.sizeBytes();
-            return found == null && bytes < MAX_SEARCH_BYTES && searchedTo < end;
+            wantsMore = found == null && bytes < MAX_SEARCH_BYTES && searchedTo < end;
+            return wantsMore;
         }
     }
 }

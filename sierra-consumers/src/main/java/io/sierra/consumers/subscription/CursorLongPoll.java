@@ -146,10 +146,7 @@ final class CursorLongPoll extends LongPoll {
             }
             hasMore =
                     selection.isEverything()
-                            ? watched.source.read(
-                                    reader,
-                                    skips,
-                                    watched.source.selecting(filter.query(), this::onEvent))
+                            ? watched.source.read(reader, filter.query(), skips, this::onEvent)
                             : watched.source.readSelected(
                                     reader, selection, filter.query(), this::onEvent);
         } catch (ReaderPoolGuard.InArchiveException e) {

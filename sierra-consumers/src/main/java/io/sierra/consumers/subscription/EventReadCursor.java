@@ -34,20 +34,19 @@ abstract sealed class EventReadCursor permits PartitionReadCursor, StreamReadCur
     /**
      * Visits committed events from the position until the visitor stops or the scan pauses; returns
      * true if more remain. The visitor must pass each event to {@link #advancePast}.
+     *
+     * @param query the position may move past the events outside this query without visiting them
      */
-    abstract boolean read(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+    abstract boolean read(
+            EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException;
 
-    /** Returns a visitor with which a read moves the position past the events outside a query. */
-    EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
-        return visitor;
-    }
-
     /** Like {@link #read}, but also moves the position past trailing expired events. */
-    boolean readToEnd(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+    boolean readToEnd(
+            EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         // In a partition, a tombstone always follows expired events.
-        return read(reader, skips, visitor);
+        return read(reader, query, skips, visitor);
     }
 
     /**
@@ -66,12 +65,11 @@ abstract sealed class EventReadCursor permits PartitionReadCursor, StreamReadCur
                         reader,
                         rest,
                         watermark,
-                        selecting(
-                                query,
-                                event -> {
-                                    hasEnough[0] = !visitor.onEvent(event);
-                                    return !hasEnough[0];
-                                }));
+                        query,
+                        event -> {
+                            hasEnough[0] = !visitor.onEvent(event);
+                            return !hasEnough[0];
+                        });
         if (hasEnough[0]) {
             return true;
         }
@@ -81,7 +79,12 @@ abstract sealed class EventReadCursor permits PartitionReadCursor, StreamReadCur
     }
 
     /** Visits a range; returns the position at which to continue, or {@link ScanRange#NO_MORE}. */
-    abstract long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+    abstract long scan(
+            EventReader reader,
+            ScanRange range,
+            long watermark,
+            IndexQuery query,
+            EventVisitor visitor)
             throws IOException;
 
     /** Returns the position after the last event below a watermark. */

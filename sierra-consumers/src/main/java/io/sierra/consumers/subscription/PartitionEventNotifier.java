@@ -7,7 +7,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -138,7 +138,8 @@ final class PartitionEventNotifier implements EventVisitor {
                             ScanRange.ascending(first, watermark - 1),
                             SLICE_EVENTS,
                             watermark,
-                            new SkipLimitedEventVisitor(this, new ScanSkipBudget()));
+                            ScanSkipPolicy.NONE.withBudget(new ScanSkipBudget()),
+                            this);
             position = Math.max(position, next);
             return next != ScanRange.NO_MORE;
         } catch (IOException | RuntimeException | Error e) {

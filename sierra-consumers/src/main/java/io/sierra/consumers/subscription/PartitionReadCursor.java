@@ -4,10 +4,9 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -48,41 +47,38 @@ final class PartitionReadCursor extends EventReadCursor {
     }
 
     @Override
-    boolean read(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+    boolean read(EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId());
         if (next >= watermark || next >= end(reader, watermark)) {
             return false;
         }
-        SkipLimitedEventVisitor pausing = new SkipLimitedEventVisitor(visitor, skips);
-        long rest = scan(reader, ScanRange.ascending(next, watermark - 1), watermark, pausing);
-        if (rest != ScanRange.NO_MORE && pausing.wantsMore()) {
+        boolean[] hasEnough = {false};
+        long rest =
+                reader.scanPartition(
+                        partitionId(),
+                        ScanRange.ascending(next, watermark - 1),
+                        Long.MAX_VALUE,
+                        watermark,
+                        skipping(query).withBudget(skips),
+                        event -> {
+                            hasEnough[0] = !visitor.onEvent(event);
+                            return !hasEnough[0];
+                        });
+        if (rest != ScanRange.NO_MORE && !hasEnough[0]) {
             next = rest;
         }
         return rest != ScanRange.NO_MORE;
     }
 
-    @Override
-    EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
-        return query.isAll()
-                ? visitor
-                : new FilteringEventVisitor() {
-                    @Override
-                    public IndexQuery query() {
-                        return query;
-                    }
-
-                    @Override
-                    public boolean onSkipped(long first, long end) {
-                        next = end;
-                        return true;
-                    }
-
-                    @Override
-                    public boolean onEvent(EventView event) {
-                        return visitor.onEvent(event);
-                    }
-                };
+    /** Returns a policy that moves the position past the events outside a query. */
+    private ScanSkipPolicy skipping(IndexQuery query) {
+        return ScanSkipPolicy.of(
+                query,
+                (_, end) -> {
+                    next = end;
+                    return true;
+                });
     }
 
     @Override
@@ -91,9 +87,15 @@ final class PartitionReadCursor extends EventReadCursor {
     }
 
     @Override
-    long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+    long scan(
+            EventReader reader,
+            ScanRange range,
+            long watermark,
+            IndexQuery query,
+            EventVisitor visitor)
             throws IOException {
-        return reader.scanPartition(partitionId(), range, Long.MAX_VALUE, watermark, visitor);
+        return reader.scanPartition(
+                partitionId(), range, Long.MAX_VALUE, watermark, skipping(query), visitor);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -99,7 +100,7 @@ final class StreamReadCursor extends EventReadCursor {
     }
 
     @Override
-    boolean read(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+    boolean read(EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId());
         return watermark != endWatermark
@@ -119,7 +120,8 @@ final class StreamReadCursor extends EventReadCursor {
     }
 
     @Override
-    boolean readToEnd(EventReader reader, ScanSkipBudget skips, EventVisitor visitor)
+    boolean readToEnd(
+            EventReader reader, IndexQuery query, ScanSkipBudget skips, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId());
         boolean[] hasAny = {false};
@@ -153,7 +155,12 @@ final class StreamReadCursor extends EventReadCursor {
     }
 
     @Override
-    long scan(EventReader reader, ScanRange range, long watermark, EventVisitor visitor)
+    long scan(
+            EventReader reader,
+            ScanRange range,
+            long watermark,
+            IndexQuery query,
+            EventVisitor visitor)
             throws IOException {
         return reader.scanStream(streamId, partitionKey, range, Long.MAX_VALUE, watermark, visitor);
     }

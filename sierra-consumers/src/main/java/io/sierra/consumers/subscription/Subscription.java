@@ -545,7 +545,7 @@ public final class Subscription implements SubscriptionController {
             boolean more;
             try {
                 long before = source.position();
-                more = source.readToEnd(reader, skips, source.selecting(filter.query(), visitor));
+                more = source.readToEnd(reader, filter.query(), skips, visitor);
                 moved |= source instanceof PartitionReadCursor && source.position() != before;
             } catch (ReaderPoolGuard.InArchiveException e) {
                 sources.queue(watched);

@@ -7,6 +7,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StubReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -92,7 +93,12 @@ final class FakeLog implements StubReader {
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         List<EmptyEvent> log = partitions.get(partitionId);
         long end = Math.min(range.last() + 1, watermark);

@@ -15,6 +15,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StubReader;
 import java.util.List;
 import java.util.Queue;
@@ -77,6 +78,7 @@ final class SubscriptionFairnessTest {
                 ScanRange range,
                 long count,
                 long watermark,
+                ScanSkipPolicy skips,
                 EventVisitor visitor) {
             return ScanRange.NO_MORE;
         }

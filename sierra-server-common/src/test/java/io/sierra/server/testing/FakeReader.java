@@ -9,6 +9,7 @@ import io.sierra.server.state.InternalStateStreams;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.StubReader;
@@ -81,7 +82,12 @@ final class FakeReader implements StubReader {
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         enter();
         return visit(

@@ -13,18 +13,16 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.PrefetchedLookup;
 import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.ScanSkipBudget;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.WouldBlockException;
 import io.sierra.storage.segment.LostEventRange;
-import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -183,10 +181,15 @@ public final class AuthorizedEventReader implements EventReader {
      */
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         if (count == 0) {
-            return reader.scanPartition(partitionId, range, count, watermark, visitor);
+            return reader.scanPartition(partitionId, range, count, watermark, skips, visitor);
         }
         EventSelection selection = range.selection();
         if (selection.hasText()) {
@@ -198,7 +201,8 @@ public final class AuthorizedEventReader implements EventReader {
                     new AuthorizedEventSearch(user, selection.text(), count, visitor));
         }
         FilteredScan scan = new FilteredScan(count, visitor);
-        long next = reader.scanPartition(partitionId, range, Long.MAX_VALUE, watermark, scan);
+        long next =
+                reader.scanPartition(partitionId, range, Long.MAX_VALUE, watermark, skips, scan);
         scan.throwIfAborted();
         return next;
     }
@@ -273,7 +277,7 @@ public final class AuthorizedEventReader implements EventReader {
         }
     }
 
-    private final class FilteredScan implements FilteringEventVisitor {
+    private final class FilteredScan implements EventVisitor {
         private final EventVisibilityChecker name = new EventVisibilityChecker();
         private final EventVisitor visitor;
         private final boolean hasOwnThread = ReadCancellation.hasOwnThread();
@@ -292,22 +296,6 @@ public final class AuthorizedEventReader implements EventReader {
                 ReadCancellation.requireWanted();
                 throw new WouldBlockException();
             }
-        }
-
-        @Override
-        public IndexQuery query() {
-            return FilteringEventVisitor.queryOf(visitor);
-        }
-
-        @Override
-        public @Nullable ScanSkipBudget skipBudget() {
-            return FilteringEventVisitor.skipBudgetOf(visitor);
-        }
-
-        @Override
-        public boolean onSkipped(long first, long end) {
-            return !(visitor instanceof FilteringEventVisitor selective)
-                    || selective.onSkipped(first, end);
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.sierra.storage.catalogue;
 
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.SequenceJumps;
 import io.sierra.storage.read.Watermark;
 import java.io.IOException;
@@ -71,6 +72,7 @@ final class InMemoryRowTable {
                             ScanRange.ascending(first, end - 1),
                             Long.MAX_VALUE,
                             end,
+                            ScanSkipPolicy.NONE,
                             event -> {
                                 added.add(event);
                                 return true;

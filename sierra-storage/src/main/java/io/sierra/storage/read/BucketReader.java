@@ -342,9 +342,11 @@ public final class BucketReader {
                             bounded,
                             count);
             if (fill == null) {
-                return ScanPageReader.visit(scanner, count, visitor);
+                return ScanPageReader.visit(scanner, count, ScanSkipPolicy.NONE, visitor);
             }
-            long next = ScanPageReader.visit(scanner, count, fill.copying(cursor, visitor));
+            long next =
+                    ScanPageReader.visit(
+                            scanner, count, ScanSkipPolicy.NONE, fill.copying(cursor, visitor));
             fill.endScan(lastIndexedVersion(stream.key()));
             return next;
         }
@@ -354,14 +356,22 @@ public final class BucketReader {
         return index.lastStreamVersion(stream.high(), stream.low());
     }
 
-    /** See {@link EventReader#scanPartition(int, ScanRange, long, long, EventVisitor)}. */
+    /**
+     * See {@link EventReader#scanPartition(int, ScanRange, long, long, ScanSkipPolicy,
+     * EventVisitor)}.
+     */
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             PartitionScanner scanner =
                     scannerOf(cursor, partitionId, range.upTo(watermark - 1), count);
-            return ScanPageReader.visit(indexed(scanner, count, visitor), count, visitor);
+            return ScanPageReader.visit(indexed(scanner, count, skips), count, skips, visitor);
         }
     }
 
@@ -370,10 +380,10 @@ public final class BucketReader {
                 index, times, cursor, partitionId, offlineReason, lister, range, count);
     }
 
-    /** Makes a scan use the selection index, if the scan or its visitor selects events. */
-    EventScanner indexed(PartitionScanner scanner, long count, EventVisitor visitor) {
+    /** Makes a scan use the selection index, if its range or its policy selects events. */
+    EventScanner indexed(PartitionScanner scanner, long count, ScanSkipPolicy skips) {
         List<byte[]> names = scanner.range.selection().names();
-        IndexQuery query = FilteringEventVisitor.queryOf(visitor).withNames(names);
+        IndexQuery query = skips.query().withNames(names);
         SelectionIndex selections = query.isAll() ? null : scanner.selections();
         if (selections == null) {
             return scanner;
@@ -381,7 +391,7 @@ public final class BucketReader {
         SelectionIndexScanner.Context context =
                 new SelectionIndexScanner.Context(
                         selections, tombstoneRanges, archived, this::prefetch);
-        return new SelectionIndexScanner(scanner, context, query, count, visitor);
+        return new SelectionIndexScanner(scanner, context, query, count, skips);
     }
 
     ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {

@@ -81,7 +81,12 @@ record CachedEventReader(CachedEvents events, EventReader store) implements Even
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws WouldBlockException {
         throw new WouldBlockException();
     }

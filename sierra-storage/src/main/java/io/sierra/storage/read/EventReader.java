@@ -281,6 +281,18 @@ public interface EventReader {
      * @return the sequence at which to resume, or {@link ScanRange#NO_MORE}
      */
     long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException;
+
+    /** Scans a partition with {@link ScanSkipPolicy#NONE}. */
+    default long scanPartition(
+            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            throws IOException {
+        return scanPartition(partitionId, range, count, watermark, ScanSkipPolicy.NONE, visitor);
+    }
 }

@@ -11,12 +11,14 @@ final class ScanPageReader {
     private ScanPageReader() {}
 
     /** Visits a page of events; returns the resume position or {@link ScanRange#NO_MORE}. */
-    static long visit(EventScanner scanner, long count, EventVisitor visitor) throws IOException {
+    static long visit(EventScanner scanner, long count, ScanSkipPolicy skips, EventVisitor visitor)
+            throws IOException {
         long left = count;
         long steps = 0;
         long run = 0;
         long examinable = scanner.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
         boolean isPaused = false;
+        ScanSkipBudget budget = skips.budget();
         while (scanner.isInRange()) {
             if (examinable <= 0
                     || isPaused
@@ -32,11 +34,11 @@ final class ScanPageReader {
                 }
                 if (scanner.isSelected()) {
                     left = visitor.onEvent(scanner.cursor) ? left - 1 : 0;
+                    budget = skips.budgetAfterEvent();
                 }
                 scanner.advance();
             } else {
                 examinable--;
-                ScanSkipBudget budget = FilteringEventVisitor.skipBudgetOf(visitor);
                 if (budget != null) {
                     isPaused = budget.spendStep(++run) && !isInsideTransaction(scanner);
                 } else if (++steps > ScanSkipBudget.SLICE_STEPS) {

@@ -8,8 +8,7 @@ package io.sierra.storage.read;
  * never within a transaction: it returns the sequence at which to continue, perhaps without having
  * visited an event. So several scans can share a budget, and each of them still advances.
  *
- * <p>A scan pauses only if its visitor has a budget; see {@link SkipLimitedEventVisitor}. Not
- * thread-safe.
+ * <p>A scan pauses only if its {@link ScanSkipPolicy} has a budget. Not thread-safe.
  */
 public final class ScanSkipBudget {
     /** The steps of one page, or of one turn on a shared thread. */

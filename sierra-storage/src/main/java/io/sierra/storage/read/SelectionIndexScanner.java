@@ -39,10 +39,8 @@ final class SelectionIndexScanner extends PartitionScanner {
     private final Context context;
     private final IndexQuery query;
 
-    /**
-     * Null unless the visitor has a query. Without a query, a remote reader expects only events.
-     */
-    private final @Nullable FilteringEventVisitor visitor;
+    /** Null if the policy has no query, because a remote reader then expects only events. */
+    private final ScanSkipPolicy.@Nullable Listener listener;
 
     /** The last sequence of the range, in scan direction. */
     private final long last;
@@ -68,14 +66,11 @@ final class SelectionIndexScanner extends PartitionScanner {
             Context context,
             IndexQuery query,
             long count,
-            EventVisitor visitor) {
+            ScanSkipPolicy skips) {
         super(plain, plain.range, count);
         this.context = context;
         this.query = query;
-        this.visitor =
-                FilteringEventVisitor.queryOf(visitor).isAll()
-                        ? null
-                        : (FilteringEventVisitor) visitor;
+        this.listener = skips.query().isAll() ? null : skips.listener();
         this.step = isBackwards() ? -1 : 1;
         this.last = isBackwards() ? range.first() : range.last();
         this.prefetchCount = Math.clamp(count, 1, MAX_PREFETCHED);
@@ -108,7 +103,7 @@ final class SelectionIndexScanner extends PartitionScanner {
         if (next != wanted && query.isOrdered()) {
             next = startOfTransaction(wanted, next);
         }
-        if (next != wanted && visitor != null && !visitor.onSkipped(wanted, next)) {
+        if (next != wanted && listener != null && !listener.onSkipped(wanted, next)) {
             stop();
         }
         return next;

@@ -577,13 +577,19 @@ public final class StoreReader implements EventReader {
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
             throws IOException {
         return readUnlessOffline(
                 partitionId,
                 watermark,
                 () ->
                         buckets.of(partitionId)
-                                .scanPartition(partitionId, range, count, watermark, visitor));
+                                .scanPartition(
+                                        partitionId, range, count, watermark, skips, visitor));
     }
 }

@@ -150,29 +150,20 @@ final class ColdReadTest {
     }
 
     private void rebuild(String prefix) throws IOException {
-        store.scanPartition(
+        IndexQuery query =
+                IndexQuery.of(List.of(), List.of(TestEventFactory.utf8(prefix)))
+                        .ordered()
+                        .withGaps();
+        EventReader reader = store.engine().reader();
+        reader.scanPartition(
                 0,
                 ScanRange.ascending(0, Long.MAX_VALUE),
                 100,
-                new FilteringEventVisitor() {
-                    @Override
-                    public IndexQuery query() {
-                        return IndexQuery.of(List.of(), List.of(TestEventFactory.utf8(prefix)))
-                                .ordered()
-                                .withGaps();
-                    }
-
-                    @Override
-                    public boolean onSkipped(long first, long end) {
-                        return true;
-                    }
-
-                    @Override
-                    public boolean onEvent(EventView event) {
-                        return !EventFieldCopier.streamIdOf(event).toString().startsWith(prefix)
-                                || versions.add(event.streamVersion());
-                    }
-                });
+                reader.watermark(0),
+                ScanSkipPolicy.of(query),
+                event ->
+                        !EventFieldCopier.streamIdOf(event).toString().startsWith(prefix)
+                                || versions.add(event.streamVersion()));
     }
 
     private void load(int stream) throws IOException {

@@ -44,18 +44,6 @@ final class CompactedScanTest {
     /** The result of a scan, and its steps that found no event. */
     private record Scan(List<Long> sequences, int idleSteps) {}
 
-    private record Query(IndexQuery query) implements FilteringEventVisitor {
-        @Override
-        public boolean onSkipped(long first, long end) {
-            return true;
-        }
-
-        @Override
-        public boolean onEvent(EventView event) {
-            return true;
-        }
-    }
-
     @AfterEach
     void close() throws IOException {
         fixture.close();
@@ -104,7 +92,8 @@ final class CompactedScanTest {
         int idleSteps = 0;
         try (FrameCursor cursor = reader.cursor()) {
             PartitionScanner plain = reader.scannerOf(cursor, 0, range, /* count= */ 100);
-            EventScanner scanner = reader.indexed(plain, /* count= */ 100, new Query(query));
+            EventScanner scanner =
+                    reader.indexed(plain, /* count= */ 100, ScanSkipPolicy.of(query));
             while (scanner.isInRange()) {
                 if (scanner.moveToCurrent()) {
                     sequences.add(cursor.partitionSequence());

@@ -58,6 +58,7 @@ final class EventCountLimitTest {
                 ScanRange range,
                 long count,
                 long watermark,
+                ScanSkipPolicy skips,
                 EventVisitor visitor) {
             throw new AssertionError("events are read");
         }

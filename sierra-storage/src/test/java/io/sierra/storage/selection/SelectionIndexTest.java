@@ -9,9 +9,9 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.resources.HeapBudgetPlan;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import io.sierra.storage.testing.SteppedStore;
@@ -27,20 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the selection index saves, what it costs, and how it recovers. */
 public final class SelectionIndexTest {
-
-    /** Collects the sequences of all events that a scan reads. */
-    private record Visited(IndexQuery query, List<Long> sequences)
-            implements FilteringEventVisitor {
-        @Override
-        public boolean onSkipped(long first, long end) {
-            return true;
-        }
-
-        @Override
-        public boolean onEvent(EventView event) {
-            return sequences.add(event.partitionSequence());
-        }
-    }
 
     private static void append(SteppedStore fixture, String stream, String name) {
         NewEvent event =
@@ -72,13 +58,17 @@ public final class SelectionIndexTest {
     /** Returns the sequences of the events that a feed with a prefix reads. */
     public static List<Long> visited(EventStore store, int partitionId, String prefix)
             throws IOException {
-        Visited visited =
-                new Visited(
-                        IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps(),
-                        new ArrayList<>());
-        store.scanPartition(
-                partitionId, ScanRange.ascending(0, Long.MAX_VALUE), Long.MAX_VALUE, visited);
-        return visited.sequences;
+        IndexQuery query = IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps();
+        EventReader reader = store.engine().reader();
+        List<Long> sequences = new ArrayList<>();
+        reader.scanPartition(
+                partitionId,
+                ScanRange.ascending(0, Long.MAX_VALUE),
+                Long.MAX_VALUE,
+                reader.watermark(partitionId),
+                ScanSkipPolicy.of(query),
+                event -> sequences.add(event.partitionSequence()));
+        return sequences;
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import io.sierra.server.testing.StoredEvent;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
 import io.sierra.storage.read.StubReader;
@@ -62,7 +63,12 @@ final class ReplicaReader implements StubReader {
 
     @Override
     public long scanPartition(
-            int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor) {
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor) {
         return scan(
                 log.partition(partitionId),
                 Math.min(watermark, watermarks[partitionId]),

@@ -11,7 +11,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +63,8 @@ public record RetryPositionFinder(
                             ScanRange.ascending(from, end - 1),
                             count,
                             watermark,
-                            new SkipLimitedEventVisitor(search, skips));
+                            ScanSkipPolicy.NONE.withBudget(skips),
+                            search);
         }
         return search.key;
     }

@@ -15,8 +15,9 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ReadCancellation;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.ScanSkipBudget;
-import io.sierra.storage.read.SkipLimitedEventVisitor;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.read.WouldBlockException;
+import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
 
 /**
@@ -66,18 +67,25 @@ final class PartitionScanCommand implements ServerCommand {
 
         private long readSlice(ScanRange range, ReplyPageWriter page, ReadContext context)
                 throws IOException {
-            boolean hasPrefixes = !scan.prefixes().isEmpty();
-            EventVisitor visitor =
-                    hasPrefixes
-                            ? new StreamPrefixScanFilter(scan.prefixes(), scan.count(), page)
-                            : page;
+            EventVisitor visitor = page;
+            IndexQuery query = IndexQuery.ALL;
+            long count = scan.count();
+            if (!scan.prefixes().isEmpty()) {
+                StreamPrefixScanFilter filter =
+                        new StreamPrefixScanFilter(scan.prefixes(), count, page);
+                visitor = filter;
+                query = filter.query();
+                count = ScanRange.MAX_LOOKED_AT;
+            }
+            ScanSkipPolicy skips = ScanSkipPolicy.of(query).withBudget(new ScanSkipBudget());
             return context.reader()
                     .scanPartition(
                             context.partitionId(),
                             range,
-                            hasPrefixes ? ScanRange.MAX_LOOKED_AT : scan.count(),
+                            count,
                             context.watermark(),
-                            new SkipLimitedEventVisitor(visitor, new ScanSkipBudget()));
+                            skips,
+                            visitor);
         }
     }
 }

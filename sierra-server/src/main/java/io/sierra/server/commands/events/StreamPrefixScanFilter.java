@@ -4,7 +4,6 @@ import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.selection.IndexQuery;
 import java.util.List;
 
@@ -12,7 +11,7 @@ import java.util.List;
  * Filters a partition scan ({@code EPSCAN}) by stream id prefix, and passes the matching events to
  * the reply until it is full.
  */
-final class StreamPrefixScanFilter implements FilteringEventVisitor {
+final class StreamPrefixScanFilter implements EventVisitor {
     private final EventFilter filter;
     private final EventVisitor page;
     private long eventsLeft;
@@ -23,14 +22,9 @@ final class StreamPrefixScanFilter implements FilteringEventVisitor {
         this.page = page;
     }
 
-    @Override
-    public IndexQuery query() {
+    /** Returns the events that the scan must not skip. */
+    IndexQuery query() {
         return filter.query();
-    }
-
-    @Override
-    public boolean onSkipped(long first, long end) {
-        return true;
     }
 
     @Override

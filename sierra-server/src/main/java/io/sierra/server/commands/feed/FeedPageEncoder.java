@@ -13,8 +13,9 @@ import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
-import io.sierra.storage.selection.IndexQuery;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class FeedPageEncoder {
     private final int longFromBytes;
 
     /** The events of one partition in the page, and their encoded form. */
-    private final class Section implements FilteringEventVisitor {
+    private final class Section implements EventVisitor {
         final LongArrayList sequences = new LongArrayList();
 
         /** The encoded length of each event of {@link #sequences}; 0 if it was left out. */
@@ -57,7 +58,12 @@ final class FeedPageEncoder {
             encoded.bytes().ensureWritable(sequences.size() * FeedEventHeader.FIXED_BYTES);
             var _ =
                     reader.scanPartition(
-                            partitionId, sequences.getLong(0), last, Long.MAX_VALUE, end, this);
+                            partitionId,
+                            ScanRange.ascending(sequences.getLong(0), last),
+                            Long.MAX_VALUE,
+                            end,
+                            ScanSkipPolicy.of(filter.query()),
+                            this);
             markExpiredBefore(Long.MAX_VALUE);
         }
 
@@ -72,16 +78,6 @@ final class FeedPageEncoder {
                 }
                 lengths.addInt(encoded.bytes().writerIndex() - before);
             }
-            return true;
-        }
-
-        @Override
-        public IndexQuery query() {
-            return filter.query();
-        }
-
-        @Override
-        public boolean onSkipped(long first, long end) {
             return true;
         }
 

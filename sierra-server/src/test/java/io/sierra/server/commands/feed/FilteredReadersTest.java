@@ -10,9 +10,8 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.FilteringEventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
 import io.sierra.storage.selection.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
@@ -136,31 +135,21 @@ final class FilteredReadersTest {
 
     private static long skippedIn(EventReader reader, int partitionId) {
         long[] skipped = {0};
-        FilteringEventVisitor counter =
-                new FilteringEventVisitor() {
-                    @Override
-                    public IndexQuery query() {
-                        return IndexQuery.SERVER_TIMES;
-                    }
-
-                    @Override
-                    public boolean onSkipped(long first, long end) {
-                        skipped[0] += end - first;
-                        return true;
-                    }
-
-                    @Override
-                    public boolean onEvent(EventView event) {
-                        return true;
-                    }
-                };
+        ScanSkipPolicy counter =
+                ScanSkipPolicy.of(
+                        IndexQuery.SERVER_TIMES,
+                        (first, end) -> {
+                            skipped[0] += end - first;
+                            return true;
+                        });
         try {
             reader.scanPartition(
                     partitionId,
                     ScanRange.ascending(0, EVENTS),
                     EVENTS,
                     reader.watermark(partitionId),
-                    counter);
+                    counter,
+                    _ -> true);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
