@@ -13,6 +13,7 @@ import io.sierra.cluster.node.SharedComponents;
 import io.sierra.cluster.node.StandaloneWritePath;
 import io.sierra.cluster.node.StoreSeal;
 import io.sierra.cluster.node.WritePath;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.remote.PartitionMetadataCache;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.NodeAvailability;
@@ -34,7 +35,6 @@ import io.sierra.storage.meta.BackupRequestFiles;
 import io.sierra.storage.meta.DataDirectory;
 import io.sierra.storage.meta.DirectoryRole;
 import io.sierra.storage.meta.RestoreState;
-import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class LocalNode implements Node {
 
     private final StoreEngine store;
     private final Device device;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final CommitPublisher commits;
     private final NodeMaintenance maintenance;
     private final WritePath writePath;
@@ -93,7 +93,7 @@ public final class LocalNode implements Node {
         SegmentAges ages = new SegmentAges(store, device, clock);
         ClusterOptions clusterOptions = options.cluster();
         if (clusterOptions == null) {
-            this.reader = store.reader();
+            this.reader = NodeReader.standalone(store.reader());
             this.commits = newCommitPublisher(WatchListener.NONE);
             store.onDamage(new CorruptionHandler(/* known= */ null));
             this.cluster = null;
@@ -277,7 +277,7 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public EventReader reader() {
+    public NodeReader reader() {
         return reader;
     }
 

@@ -3,6 +3,7 @@ package io.sierra.cluster;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.consistency.ConsistentSnapshot;
 import io.sierra.cluster.node.Cluster;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.cluster.status.StoreStatus;
@@ -12,7 +13,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.meta.RestoreState;
-import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,7 @@ public interface Node extends AutoCloseable {
     @Nullable Failure offer(AppendRequest request);
 
     /** Returns the reader of committed events. */
-    EventReader reader();
+    NodeReader reader();
 
     /** Returns the source of notifications for consumers that wait for new events. */
     CommitPublisher commits();

@@ -3,6 +3,7 @@ package io.sierra.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -102,7 +103,7 @@ final class FullDiskClusterTest {
 
             assertThat(node.awaitLatestEnd(0)).isNull();
             long end = node.reader().watermark(0);
-            EventReader replica = cluster.node(2).reader();
+            NodeReader replica = cluster.node(2).reader();
             TestCluster.await(
                     "node 2 has caught up", () -> replica.isNear(0) && replica.watermark(0) == end);
             awaitCompaction(node, disks);

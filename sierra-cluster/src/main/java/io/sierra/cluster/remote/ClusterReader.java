@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * the read's upper bound (watermark), even for a partition that is no longer assigned to this node.
  * Otherwise, or if the local replica is offline or corrupt, another node serves the read.
  */
-final class ClusterReader implements EventReader {
+final class ClusterReader implements NodeReader {
     private final Partitioning partitioning;
     private final EventReader store;
     private final IntFunction<@Nullable Failure> storeFailures;
@@ -67,8 +67,8 @@ final class ClusterReader implements EventReader {
     /** The reader from which the variants derive. */
     private final EventReader root;
 
-    private final EventReader nearby;
-    private final EventReader withoutRetries;
+    private final NodeReader nearby;
+    private final NodeReader withoutRetries;
     private final @Nullable PrefetchedScans prefetched;
 
     /** Creates a reader that waits up to {@code timeout} for other nodes. */
@@ -118,7 +118,7 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public EventReader batching() {
+    public NodeReader batching() {
         return others == null
                 ? this
                 : new ClusterReader(this, others, timeout, new PrefetchedScans(others));
@@ -140,7 +140,7 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public @Nullable EventReader handOverPrefetched() {
+    public @Nullable NodeReader handOverPrefetched() {
         return prefetched == null || prefetched.isEmpty()
                 ? null
                 : new ClusterReader(this, others, timeout, prefetched.handOver());
@@ -174,12 +174,12 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public EventReader nearby() {
+    public NodeReader nearby() {
         return nearby;
     }
 
     @Override
-    public EventReader withoutRetries() {
+    public NodeReader withoutRetries() {
         return withoutRetries;
     }
 
@@ -787,7 +787,7 @@ final class ClusterReader implements EventReader {
                     prefix, by, watermarks, asked -> new ReadRequest.CountEvents(asked, by));
         }
         if (by != EventGrouping.NONE) {
-            return EventReader.super.countEvents(prefix, by, watermarks);
+            return NodeReader.super.countEvents(prefix, by, watermarks);
         }
         return sumCounts(
                 prefix, by, watermarks, asked -> new ReadRequest.CountPrefix(asked, prefix));

@@ -8,7 +8,6 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.engine.StoreEngine;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.meta.FormatFeatures;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -31,7 +30,7 @@ public final class MovedPartitionEraser {
 
     private final StoreEngine store;
     private final PartitionMetadataCache known;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final RemoteReadClient others;
 
     /** By bucket id. A reopened bucket has lost the tombstones that are not in its log. */

@@ -111,7 +111,7 @@ public final class RemoteReadManager implements AutoCloseable {
         listener = newListener;
     }
 
-    public EventReader reader() {
+    public NodeReader reader() {
         return reader;
     }
 

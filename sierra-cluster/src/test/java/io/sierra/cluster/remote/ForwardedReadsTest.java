@@ -16,7 +16,6 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.io.StorageUnavailableException;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.WouldBlockException;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -130,7 +129,7 @@ final class ForwardedReadsTest {
         }
     }
 
-    private EventReader reader() {
+    private NodeReader reader() {
         return nodes.getFirst().reader();
     }
 
@@ -143,7 +142,7 @@ final class ForwardedReadsTest {
         return known().routeOf(PARTITION);
     }
 
-    private static List<Long> scan(EventReader reader, ScanRange range, long count)
+    private static List<Long> scan(NodeReader reader, ScanRange range, long count)
             throws IOException {
         List<Long> sequences = new ArrayList<>();
         var _ =

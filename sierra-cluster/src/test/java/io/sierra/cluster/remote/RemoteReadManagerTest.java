@@ -20,7 +20,6 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
@@ -162,7 +161,7 @@ final class RemoteReadManagerTest {
         }
     }
 
-    private EventReader reader() {
+    private NodeReader reader() {
         return nodes.getFirst().reader();
     }
 
@@ -441,7 +440,7 @@ final class RemoteReadManagerTest {
     }
 
     private List<Long> readPrefetched(long first, long last, long end) throws IOException {
-        EventReader batching = reader().batching();
+        NodeReader batching = reader().batching();
         batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10, IndexQuery.ALL);
         List<Long> sequences = new ArrayList<>();
         assertThat(
@@ -471,7 +470,7 @@ final class RemoteReadManagerTest {
                             new byte[0]));
         }
         long[] ends = full.engine().reader().watermarks(full.partitioning());
-        EventReader batching = reader().batching();
+        NodeReader batching = reader().batching();
         batching.prefetch(
                 IntStream.range(0, ends.length)
                         .mapToObj(id -> PartitionScan.of(id, ends[id] - 3, ends[id])),
@@ -501,9 +500,9 @@ final class RemoteReadManagerTest {
 
     @Test
     void handedOverPrefetch_servesTheNextReply_unlessTheWatermarkHasChanged() throws IOException {
-        EventReader first = reader().batching();
+        NodeReader first = reader().batching();
         first.prefetch(Stream.of(PartitionScan.of(partitionId, 0, 100)), 10, IndexQuery.ALL);
-        EventReader second = Objects.requireNonNull(first.handOverPrefetched());
+        NodeReader second = Objects.requireNonNull(first.handOverPrefetched());
         List<Long> sequences = new ArrayList<>();
         EventVisitor visitor = event -> sequences.add(event.partitionSequence());
 
@@ -543,10 +542,10 @@ final class RemoteReadManagerTest {
         var _ = reader().scanPartition(partitionId, back, 1, end, visitor);
         assertThat(sequences).containsExactly(end - 1, EVENTS - 1L);
 
-        EventReader batching = reader().batching();
+        NodeReader batching = reader().batching();
         batching.prefetch(
                 Stream.of(PartitionScan.of(partitionId, EVENTS, end)), 10, IndexQuery.ALL);
-        for (EventReader each : List.of(reader(), batching)) {
+        for (NodeReader each : List.of(reader(), batching)) {
             ScanSkipBudget skips = new ScanSkipBudget();
             assertThat(
                             each.scanPartition(
@@ -590,7 +589,7 @@ final class RemoteReadManagerTest {
         long end = (long) EVENTS + transaction.size();
         NewEvent tombstone = ExpiryTombstoneFactory.prefix(partitionId, "old", List.of(), 0, end);
         full.append(Tombstone.keyOf(partitionId), List.of(tombstone));
-        EventReader batching = reader().batching();
+        NodeReader batching = reader().batching();
         batching.prefetch(
                 Stream.of(PartitionScan.of(partitionId, EVENTS, end + 1)), 10, IndexQuery.ALL);
         List<Long> sequences = new ArrayList<>();

@@ -2,6 +2,7 @@ package io.sierra.consumers.feed;
 
 import static io.sierra.storage.read.EventFieldCopier.streamIdBytesOf;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.consumer.EventHash;
 import io.sierra.protocol.event.SubMillisecondTimestamp;
 import io.sierra.protocol.id.SystemStreamKind;
@@ -81,7 +82,7 @@ public record FeedEventHeader(
     }
 
     /** Announces {@link #hashBefore} for some partitions, given the positions by partition id. */
-    static void prefetchHashes(EventReader reader, long[] positions, IntStream partitionIds)
+    static void prefetchHashes(NodeReader reader, long[] positions, IntStream partitionIds)
             throws IOException {
         reader.prefetch(
                 partitionIds

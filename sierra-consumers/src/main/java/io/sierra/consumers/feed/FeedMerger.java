@@ -1,9 +1,9 @@
 package io.sierra.consumers.feed;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.consumer.FeedToken;
 import io.sierra.server.resp.RefusedException;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.PartitionScan;
 import io.sierra.storage.read.ScanSkipBudget;
 import java.io.IOException;
@@ -33,7 +33,7 @@ public final class FeedMerger {
                             ? Integer.compare(a.partitionId(), b.partitionId())
                             : Long.compare(a.sortTime(), b.sortTime());
 
-    private final EventReader reader;
+    private final NodeReader reader;
     private final EventFilter filter;
     private final PageLimit limit;
     private final FeedReadCache session;
@@ -63,7 +63,7 @@ public final class FeedMerger {
     private final ScanSkipBudget skips = new ScanSkipBudget();
 
     public FeedMerger(
-            EventReader reader,
+            NodeReader reader,
             EventFilter filter,
             PageLimit limit,
             FeedReadCache session,

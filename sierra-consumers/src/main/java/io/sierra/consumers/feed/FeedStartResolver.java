@@ -1,6 +1,7 @@
 package io.sierra.consumers.feed;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.MultiPartitionLongPoll;
 import io.sierra.consumers.subscription.MultiPartitionLongPoll.Outcome;
 import io.sierra.protocol.command.Command.Start;
@@ -79,8 +80,7 @@ public final class FeedStartResolver {
      *
      * @throws RefusedException if the token has diverged, or a leader is unavailable
      */
-    public Outcome resolve(EventReader reader, boolean mayWait, Runnable resume)
-            throws IOException {
+    public Outcome resolve(NodeReader reader, boolean mayWait, Runnable resume) throws IOException {
         if (!resumes) {
             return locate(reader) ? Outcome.DONE : Outcome.UNFINISHED;
         }
@@ -119,7 +119,7 @@ public final class FeedStartResolver {
     }
 
     /** Asks the leaders, because the token may come from a node that is ahead of this one. */
-    private Outcome catchUp(int[] ahead, EventReader reader, boolean mayWait, Runnable resume)
+    private Outcome catchUp(int[] ahead, NodeReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         CompletableFuture<@Nullable Failure> request = leaderEnds;
         if (request == null) {
@@ -184,7 +184,7 @@ public final class FeedStartResolver {
     }
 
     /** Sets the positions of a new token; returns false if a search is unfinished. */
-    private boolean locate(EventReader reader) throws IOException {
+    private boolean locate(NodeReader reader) throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         if (searchFrom == 0 && from instanceof Start.AtTime(long millis)) {
             reader.prefetch(

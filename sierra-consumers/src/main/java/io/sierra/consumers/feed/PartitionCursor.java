@@ -1,9 +1,9 @@
 package io.sierra.consumers.feed;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.erase.Tombstone;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ReaderPoolGuard;
@@ -31,7 +31,7 @@ final class PartitionCursor implements EventVisitor {
 
     private final int partitionId;
     private final long end;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final EventFilter filter;
     private final PartitionMergeTimeResolver lookahead;
 
@@ -95,7 +95,7 @@ final class PartitionCursor implements EventVisitor {
             int partitionId,
             long position,
             long end,
-            EventReader reader,
+            NodeReader reader,
             EventFilter filter,
             PartitionMergeTimeResolver lookahead,
             PageLimit share,

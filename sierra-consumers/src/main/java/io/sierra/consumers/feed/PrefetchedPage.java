@@ -1,6 +1,6 @@
 package io.sierra.consumers.feed;
 
-import io.sierra.storage.read.EventReader;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.storage.resources.HeapBudgetPlan.Share;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,18 +22,18 @@ public final class PrefetchedPage {
 
     private final Map<Integer, PartitionCursor> cursors = new ConcurrentHashMap<>();
     private final long cursorBytes;
-    private final @Nullable EventReader remoteEvents;
+    private final @Nullable NodeReader remoteEvents;
 
     /**
      * Creates the page.
      *
      * @param cursorBytes the most heap that the cursors may fill
-     * @param remoteEvents see {@link EventReader#handOverPrefetched}
+     * @param remoteEvents see {@link NodeReader#handOverPrefetched}
      */
     PrefetchedPage(
             Collection<PartitionCursor> unfinished,
             long cursorBytes,
-            @Nullable EventReader remoteEvents) {
+            @Nullable NodeReader remoteEvents) {
         unfinished.forEach(cursor -> cursors.put(cursor.partitionId(), cursor));
         this.cursorBytes = cursorBytes;
         this.remoteEvents = remoteEvents;
@@ -44,7 +44,7 @@ public final class PrefetchedPage {
     }
 
     /** Returns the reader with the unused events from other nodes, or null if there are none. */
-    public @Nullable EventReader remoteEvents() {
+    public @Nullable NodeReader remoteEvents() {
         return remoteEvents;
     }
 

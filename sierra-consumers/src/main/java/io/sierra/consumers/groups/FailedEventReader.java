@@ -7,6 +7,7 @@ import static io.sierra.storage.read.EventFieldCopier.payloadOf;
 import static io.sierra.storage.read.EventFieldCopier.streamIdOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.GroupFilter;
@@ -40,7 +41,7 @@ final class FailedEventReader {
     /** Partitions that are not tried again, so that an outage costs one timeout for each. */
     private final Set<Integer> unreadable = new HashSet<>();
 
-    FailedEventReader(EventReader reader) {
+    FailedEventReader(NodeReader reader) {
         this.reader = reader.withoutRetries();
     }
 

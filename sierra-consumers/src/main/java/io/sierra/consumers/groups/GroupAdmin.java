@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.GroupFilter;
@@ -15,7 +16,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.state.ConsumerClock;
 import io.sierra.server.state.KnownPartitionEndsCheck;
 import io.sierra.server.state.StateMemoryBudget;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamListPage;
 import io.sierra.storage.read.StreamNameRange;
@@ -243,7 +243,7 @@ public final class GroupAdmin {
      */
     public void forEachNearby(BiConsumer<GroupSummary, GroupProblemReport.Counts> visitor)
             throws IOException {
-        EventReader reader = node.reader().nearby();
+        NodeReader reader = node.reader().nearby();
         visit(
                 reader,
                 reader::isNear,
@@ -256,7 +256,7 @@ public final class GroupAdmin {
     }
 
     private void visit(
-            EventReader reader, IntPredicate isListed, Predicate<String> isVisible, Visitor visitor)
+            NodeReader reader, IntPredicate isListed, Predicate<String> isVisible, Visitor visitor)
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         ConsumerLagCalculator lags = new ConsumerLagCalculator(reader, ends);

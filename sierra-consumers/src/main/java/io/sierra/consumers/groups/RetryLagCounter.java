@@ -1,6 +1,7 @@
 package io.sierra.consumers.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.GroupPartitionState;
@@ -41,7 +42,7 @@ final class RetryLagCounter {
 
     private long remainingNanos = MAX_READ_NANOS;
 
-    RetryLagCounter(Node node, EventReader reader, ConsumerClock clock) {
+    RetryLagCounter(Node node, NodeReader reader, ConsumerClock clock) {
         this.node = node;
         this.reader = reader.withoutRetries();
         this.clock = clock;

@@ -1,5 +1,6 @@
 package io.sierra.consumers.monitoring;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.SubscriptionProgress;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.id.SystemStreamKind;
@@ -52,11 +53,11 @@ public final class ConsumerLagCalculator {
 
     private long totalNanos;
 
-    public ConsumerLagCalculator(EventReader reader, long[] ends) {
+    public ConsumerLagCalculator(NodeReader reader, long[] ends) {
         this(reader, ends, System::nanoTime);
     }
 
-    ConsumerLagCalculator(EventReader reader, long[] ends, LongSupplier nanoClock) {
+    ConsumerLagCalculator(NodeReader reader, long[] ends, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.reader = reader.withoutRetries();
         this.ends = ends;

@@ -3,6 +3,7 @@ package io.sierra.consumers.streamgroups;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.id.RedisGroupStateStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -105,7 +106,7 @@ public final class StreamGroupLister {
     /** Returns the groups stored or used on this node, within 500 ms and without remote calls. */
     public List<GroupStatus> nearby() {
         try {
-            EventReader reader = node.reader().nearby();
+            NodeReader reader = node.reader().nearby();
             for (StreamId stream : streams(reader, reader::isNear)) {
                 var _ = observe(stream, _ -> List.of());
             }

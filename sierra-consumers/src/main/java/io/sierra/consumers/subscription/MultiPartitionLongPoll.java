@@ -1,7 +1,7 @@
 package io.sierra.consumers.subscription;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 
 /**
@@ -29,7 +29,7 @@ public interface MultiPartitionLongPoll {
      * @param mayWait false if the read must not wait for new events
      * @param resume causes another attempt; may be called later, on any thread
      */
-    Outcome attempt(EventReader reader, boolean mayWait, Runnable resume) throws IOException;
+    Outcome attempt(NodeReader reader, boolean mayWait, Runnable resume) throws IOException;
 
     /** Returns the approximate memory use while waiting. Thread-safe. */
     long waitingBytes();

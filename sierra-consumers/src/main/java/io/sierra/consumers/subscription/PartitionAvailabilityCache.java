@@ -2,8 +2,8 @@ package io.sierra.consumers.subscription;
 
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.read.EventReader;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
@@ -25,7 +25,7 @@ final class PartitionAvailabilityCache {
     static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final int partitionCount;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final IntPredicate isOnline;
     private final Supplier<LeaderConnectivity> connectivity;
     private final LongSupplier versions;
@@ -48,7 +48,7 @@ final class PartitionAvailabilityCache {
      */
     PartitionAvailabilityCache(
             int partitionCount,
-            EventReader reader,
+            NodeReader reader,
             IntPredicate isOnline,
             Supplier<LeaderConnectivity> connectivity,
             LongSupplier versions,
@@ -73,7 +73,7 @@ final class PartitionAvailabilityCache {
         return summary != null && summary.areOnline && summary.areLeadersHeard;
     }
 
-    /** Returns true if all partitions were recently {@linkplain EventReader#isNear near}. */
+    /** Returns true if all partitions were recently {@linkplain NodeReader#isNear near}. */
     boolean areNear(int count) {
         Summary summary = summaryFor(count);
         return summary != null && summary.areNear;

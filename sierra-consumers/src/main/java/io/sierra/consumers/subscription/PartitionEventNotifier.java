@@ -1,8 +1,8 @@
 package io.sierra.consumers.subscription;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
@@ -32,7 +32,7 @@ final class PartitionEventNotifier implements EventVisitor {
     private static final int SLICE_EVENTS = 512;
 
     private final int partitionId;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final Set<EventWatcher> watchers = ConcurrentHashMap.newKeySet();
     private final Map<StreamLookupKey, Set<EventWatcher>> streamWatchers =
             new ConcurrentHashMap<>();
@@ -53,7 +53,7 @@ final class PartitionEventNotifier implements EventVisitor {
     private final CoalescingTask remoteTask;
 
     /** Creates a notifier whose reads from other nodes run on {@code blockingExecutor}. */
-    PartitionEventNotifier(int partitionId, EventReader reader, Executor blockingExecutor) {
+    PartitionEventNotifier(int partitionId, NodeReader reader, Executor blockingExecutor) {
         this.partitionId = partitionId;
         this.reader = reader;
         this.remoteTask =

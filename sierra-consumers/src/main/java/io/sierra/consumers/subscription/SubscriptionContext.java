@@ -1,15 +1,15 @@
 package io.sierra.consumers.subscription;
 
 import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EventReader;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /** The services that subscriptions and polls need from their node. */
 interface SubscriptionContext {
-    EventReader reader();
+    NodeReader reader();
 
     WatcherRegistry tails();
 

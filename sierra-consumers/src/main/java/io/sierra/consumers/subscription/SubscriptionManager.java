@@ -5,6 +5,7 @@ import io.sierra.cluster.commit.CommitListener;
 import io.sierra.cluster.commit.CommitPublisher;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
@@ -18,7 +19,6 @@ import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.ColdReadPool;
-import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +56,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
 
     private final Partitioning partitioning;
     private final int[] allPartitionIds;
-    private final EventReader reader;
+    private final NodeReader reader;
     private final CommitPublisher publisher;
     private final PartitionAvailabilityCache availability;
     private final ThreadPoolExecutor threads;
@@ -103,7 +103,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
     /** Creates a manager that does not listen to {@code publisher} yet. */
     SubscriptionManager(
             Partitioning partitioning,
-            EventReader reader,
+            NodeReader reader,
             CommitPublisher publisher,
             Function<int[], CompletableFuture<@Nullable Failure>> readBarrier,
             int threadCount) {
@@ -488,7 +488,7 @@ public final class SubscriptionManager implements CommitListener, AutoCloseable 
 
     private final class Owner implements SubscriptionContext {
         @Override
-        public EventReader reader() {
+        public NodeReader reader() {
             return reader;
         }
 

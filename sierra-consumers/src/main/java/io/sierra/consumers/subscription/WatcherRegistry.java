@@ -1,9 +1,9 @@
 package io.sierra.consumers.subscription;
 
 import io.sierra.cluster.commit.WatchListener;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -25,7 +25,7 @@ final class WatcherRegistry {
      */
     WatcherRegistry(
             Partitioning partitioning,
-            EventReader reader,
+            NodeReader reader,
             IntFunction<@Nullable Failure> offlineReason,
             IntPredicate areOnline,
             WatchListener listener,

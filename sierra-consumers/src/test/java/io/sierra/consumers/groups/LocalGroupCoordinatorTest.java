@@ -8,6 +8,7 @@ import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
@@ -33,7 +34,6 @@ import io.sierra.server.state.StateMemoryBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeCluster;
 import io.sierra.storage.agent.AppendRequest;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -130,11 +130,11 @@ final class LocalGroupCoordinatorTest {
     }
 
     /** Returns a working reader that reports all partitions as remote. */
-    private EventReader remoteReader() {
-        return (EventReader)
+    private NodeReader remoteReader() {
+        return (NodeReader)
                 Proxy.newProxyInstance(
                         getClass().getClassLoader(),
-                        new Class<?>[] {EventReader.class},
+                        new Class<?>[] {NodeReader.class},
                         (reader, method, arguments) ->
                                 switch (method.getName()) {
                                     case "isNear" -> false;
@@ -143,11 +143,11 @@ final class LocalGroupCoordinatorTest {
                                 });
     }
 
-    private EventReader repairedReader() {
-        return (EventReader)
+    private NodeReader repairedReader() {
+        return (NodeReader)
                 Proxy.newProxyInstance(
                         getClass().getClassLoader(),
-                        new Class<?>[] {EventReader.class},
+                        new Class<?>[] {NodeReader.class},
                         (reader, method, arguments) ->
                                 switch (method.getName()) {
                                     case "withoutRetries" -> reader;

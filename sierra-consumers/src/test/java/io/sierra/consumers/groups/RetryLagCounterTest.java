@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.state.ConsumerGroup;
 import io.sierra.consumers.groups.state.FailedStream;
 import io.sierra.consumers.groups.state.FailedStreams;
@@ -16,7 +17,6 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ReaderPoolGuard;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -93,8 +93,8 @@ final class RetryLagCounterTest {
                 };
         Object reader =
                 Proxy.newProxyInstance(
-                        getClass().getClassLoader(), new Class<?>[] {EventReader.class}, handler);
-        return new RetryLagCounter(node, (EventReader) reader, clock);
+                        getClass().getClassLoader(), new Class<?>[] {NodeReader.class}, handler);
+        return new RetryLagCounter(node, (NodeReader) reader, clock);
     }
 
     /** Appends streams, and returns a group that retries each stream from its first event. */

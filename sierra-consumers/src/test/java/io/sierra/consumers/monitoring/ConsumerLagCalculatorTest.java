@@ -2,7 +2,7 @@ package io.sierra.consumers.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.read.EventReader;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
@@ -39,9 +39,9 @@ final class ConsumerLagCalculatorTest {
     }
 
     /** Returns a reader with one event in each partition. */
-    private EventReader readerOf(int payloadBytes) {
+    private NodeReader readerOf(int payloadBytes) {
         return fake(
-                EventReader.class,
+                NodeReader.class,
                 (self, method, arguments) -> {
                     if (method.getName().equals("withoutRetries")) {
                         return self;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.Poll;
@@ -21,7 +22,6 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
@@ -303,11 +303,11 @@ final class LongPollTest {
     }
 
     /** Wraps a reader so that each stream scan returns at most one event. */
-    private static EventReader oneByOne(EventReader reader) {
-        return (EventReader)
+    private static NodeReader oneByOne(NodeReader reader) {
+        return (NodeReader)
                 Proxy.newProxyInstance(
                         LongPollTest.class.getClassLoader(),
-                        new Class<?>[] {EventReader.class},
+                        new Class<?>[] {NodeReader.class},
                         (_, method, arguments) -> {
                             if (method.getName().equals("scanStream")) {
                                 arguments[4] = 1L; // the count argument

@@ -6,6 +6,7 @@ import static io.sierra.consumers.subscription.PartitionAvailabilityCache.MAX_AG
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.commit.LeaderConnectivity;
+import io.sierra.cluster.remote.NodeReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -47,7 +48,7 @@ final class PartitionAvailabilityCacheTest {
     private final PartitionAvailabilityCache cache =
             new PartitionAvailabilityCache(
                     PARTITIONS,
-                    new FakeLog(PARTITIONS),
+                    NodeReader.standalone(new FakeLog(PARTITIONS)),
                     this::isOnline,
                     () -> connectivity,
                     () -> version,

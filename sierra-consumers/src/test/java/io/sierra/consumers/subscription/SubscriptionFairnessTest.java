@@ -3,6 +3,7 @@ package io.sierra.consumers.subscription;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.SubscribeStreams;
@@ -114,7 +115,7 @@ final class SubscriptionFairnessTest {
         try (SubscriptionManager subscriptions =
                 new SubscriptionManager(
                         new Partitioning(4, 1),
-                        log,
+                        NodeReader.standalone(log),
                         new CommitPublisher(_ -> null),
                         StalenessGuard.NONE::readBarrier,
                         1)) {

@@ -6,13 +6,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class SubscriptionTest {
     private final WatcherRegistry tails =
             new WatcherRegistry(
                     partitioning,
-                    log,
+                    NodeReader.standalone(log),
                     _ -> null,
                     _ -> false,
                     WatchListener.NONE,
@@ -66,8 +66,8 @@ final class SubscriptionTest {
         int ended;
 
         @Override
-        public EventReader reader() {
-            return log;
+        public NodeReader reader() {
+            return NodeReader.standalone(log);
         }
 
         @Override

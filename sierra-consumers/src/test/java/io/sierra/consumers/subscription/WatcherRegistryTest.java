@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.sierra.cluster.commit.WatchListener;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -42,7 +43,7 @@ final class WatcherRegistryTest {
     private final WatcherRegistry tails =
             new WatcherRegistry(
                     new Partitioning(2, 1),
-                    log,
+                    NodeReader.standalone(log),
                     _ -> offlineReason.get(),
                     _ -> false,
                     WatchListener.NONE,
@@ -207,7 +208,7 @@ final class WatcherRegistryTest {
             WatcherRegistry live =
                     new WatcherRegistry(
                             new Partitioning(2, 1),
-                            log,
+                            NodeReader.standalone(log),
                             _ -> null,
                             _ -> false,
                             WatchListener.NONE,

@@ -5,6 +5,7 @@ import io.sierra.cluster.commit.LeaderConnectivity;
 import io.sierra.cluster.commit.WatchListener;
 import io.sierra.cluster.consistency.ReadBarriers;
 import io.sierra.cluster.node.Cluster;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.routing.ReadIndexCallback;
 import io.sierra.cluster.scrub.ScrubStatus;
 import io.sierra.cluster.status.CloneProgress;
@@ -18,7 +19,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.resources.ReplicaCopyProgress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -249,8 +249,8 @@ public final class FakeNode extends AbstractMemoryNode {
     }
 
     @Override
-    public EventReader reader() {
-        return reader;
+    public NodeReader reader() {
+        return NodeReader.standalone(reader);
     }
 
     @Override

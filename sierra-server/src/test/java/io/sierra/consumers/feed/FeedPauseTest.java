@@ -3,6 +3,7 @@ package io.sierra.consumers.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.FeedToken;
@@ -123,7 +124,7 @@ final class FeedPauseTest {
             FeedToken start = token;
             FeedMerger merger =
                     new FeedMerger(
-                            reader,
+                            NodeReader.standalone(reader),
                             filter,
                             new PageLimit(count, 1 << 20),
                             keepsSession ? session : new FeedReadCache(),

@@ -3,6 +3,7 @@ package io.sierra.consumers.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.subscription.EventFilter;
 import io.sierra.consumers.subscription.EventFilterFactory;
 import io.sierra.protocol.consumer.FeedToken;
@@ -19,7 +20,6 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.erase.Tombstone;
 import io.sierra.storage.read.EventFieldCopier;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryTombstoneFactory;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.selection.IndexQuery;
@@ -119,15 +119,11 @@ final class IndexedFeedTest {
             PageLimit limit = new PageLimit(random.nextInt(4, 12), 1 << 20);
             FeedMerger merger =
                     new FeedMerger(
-                            store.engine().reader(),
-                            preparing,
-                            limit,
-                            new FeedReadCache(),
-                            newEncoder());
+                            readerOf(store), preparing, limit, new FeedReadCache(), newEncoder());
             FeedPage actual = merger.merge(token, ends, prepared);
             FeedPage expected =
                     new FeedMerger(
-                                    store.engine().reader(),
+                                    readerOf(store),
                                     reading,
                                     limit,
                                     new FeedReadCache(),
@@ -233,7 +229,7 @@ final class IndexedFeedTest {
             prepared.readAhead();
             FeedMerger merger =
                     new FeedMerger(
-                            store.engine().reader(),
+                            readerOf(store),
                             _ -> ++scannedReads > 0,
                             new PageLimit(300, 1 << 20),
                             sharedSession,
@@ -322,7 +318,7 @@ final class IndexedFeedTest {
         Arrays.fill(token.next(), first);
         PageLimit limit = new PageLimit(100, 1 << 20);
         return new FeedMerger(
-                        store.engine().reader(),
+                        readerOf(store),
                         isIndexed ? filter : filter.withQuery(IndexQuery.ALL),
                         limit,
                         new FeedReadCache(),
@@ -426,7 +422,7 @@ final class IndexedFeedTest {
         EventFilter counting = event -> ++indexedReads > 0 && filter.matches(event);
         EventFilter indexing = counting.withQuery(filter.query());
         EventFilter scanning = event -> ++scannedReads > 0 && filter.matches(event);
-        EventReader reader = store.engine().reader();
+        NodeReader reader = readerOf(store);
         long[] ends = reader.watermarks(store.partitioning());
         FeedToken token = FeedToken.atStart(0, PARTITIONS);
         Arrays.setAll(
@@ -463,7 +459,7 @@ final class IndexedFeedTest {
                         Long.MAX_VALUE,
                         _ -> --missing[0] >= 0);
                 assertThat(page.token().hashes()[id])
-                        .isEqualTo(FeedEventHeader.hashBefore(store.engine().reader(), id, end));
+                        .isEqualTo(FeedEventHeader.hashBefore(readerOf(store), id, end));
             }
         }
         assertThat(page.skipsExpired()).isEqualTo(missing[0] > 0);
@@ -497,5 +493,9 @@ final class IndexedFeedTest {
                             event -> found.add(event.partitionSequence()));
         }
         assertThat(found).isEqualTo(expected);
+    }
+
+    private static NodeReader readerOf(EventStore store) {
+        return NodeReader.standalone(store.engine().reader());
     }
 }

@@ -7,9 +7,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.TrimTombstoneMetadata;
 import io.sierra.storage.segment.LostEventRange;
-import io.sierra.storage.selection.IndexQuery;
 import java.io.IOException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,27 +36,6 @@ public interface EventReader {
         return watermarks;
     }
 
-    /** Returns true if this node has all committed events of a partition, so reads are local. */
-    default boolean isNear(int partitionId) {
-        return true;
-    }
-
-    /**
-     * Returns a local-only view of this reader. A read that would need another node throws {@link
-     * WouldBlockException}: before it calls its visitor, unless the read meets corruption.
-     */
-    default EventReader nearby() {
-        return this;
-    }
-
-    /**
-     * Returns a view for callers that retry on their own. A read asks each other node at most once,
-     * and throws {@link PartitionUnreachableException} if none answers.
-     */
-    default EventReader withoutRetries() {
-        return this;
-    }
-
     /**
      * Returns a reader that answers reads of one stream from memory, or null if the stream is not
      * cached. Never blocks, and neither does the result, which throws {@link WouldBlockException}
@@ -74,35 +51,6 @@ public interface EventReader {
     /** Like {@link #cached(StreamId, PartitionKey, long)}, for the lookup of one event. */
     default @Nullable EventReader cached(EventId id) {
         return null;
-    }
-
-    /** Returns a view for one thread and one reply, in which {@link #prefetch} takes effect. */
-    default EventReader batching() {
-        return this;
-    }
-
-    /**
-     * Announces scans of different partitions, so that each other node is asked only once. Replaces
-     * the previous announcement.
-     *
-     * @param events how many events the caller will probably read, in time order, beyond the first
-     *     of each scan
-     * @param query the events that the scans must not skip
-     */
-    default void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query)
-            throws IOException {}
-
-    /**
-     * Moves the events that were prefetched from other nodes to a new view, whose {@link #prefetch}
-     * keeps those of the partitions with the same watermark. Returns null if there are none.
-     */
-    default @Nullable EventReader handOverPrefetched() {
-        return null;
-    }
-
-    /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
-    default boolean isPrefetched(int partitionId, long sequence) {
-        return false;
     }
 
     /** Returns a prefetcher for upcoming reads, for use by one thread. */

@@ -3,6 +3,7 @@ package io.sierra.client.test.groups;
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.cluster.commit.CommitPublisher;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.status.ClusterStatus;
 import io.sierra.cluster.status.StoreStatus;
 import io.sierra.protocol.id.Partitioning;
@@ -11,7 +12,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.testing.AbstractMemoryNode;
 import io.sierra.server.testing.FakeCluster;
 import io.sierra.storage.agent.AppendRequest;
-import io.sierra.storage.read.EventReader;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -94,8 +94,8 @@ final class SimulatedNode extends AbstractMemoryNode {
     }
 
     @Override
-    public EventReader reader() {
-        return reader;
+    public NodeReader reader() {
+        return NodeReader.standalone(reader);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.Node;
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.cluster.status.NodeAvailability;
 import io.sierra.consumers.feed.CompletenessGuard;
 import io.sierra.consumers.feed.FeedMerger;
@@ -77,13 +78,13 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
      *
      * @throws RefusedException to reply with an error
      */
-    abstract Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException;
+    abstract Outcome read(NodeReader reader, boolean mayWait, Runnable resume) throws IOException;
 
     /** Called once when the poll ends for any reason, before a reply is sent. */
     abstract void onFinished();
 
     @Override
-    public final Outcome attempt(EventReader reader, boolean mayWait, Runnable resume)
+    public final Outcome attempt(NodeReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         try {
             return read(reader.batching(), mayWait, resume);
@@ -122,7 +123,7 @@ abstract class AbstractFeedPoll extends LongPollReply implements MultiPartitionL
         return true;
     }
 
-    final FeedMerger newMerger(EventReader reader, EventFilter filter, PageLimit size) {
+    final FeedMerger newMerger(NodeReader reader, EventFilter filter, PageLimit size) {
         FeedMerger merger =
                 new FeedMerger(
                         reader,

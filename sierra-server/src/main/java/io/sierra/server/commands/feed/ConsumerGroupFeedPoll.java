@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import static io.sierra.storage.read.EventFieldCopier.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.feed.CompletenessGuard;
 import io.sierra.consumers.feed.EventRedeliveryCollector;
 import io.sierra.consumers.feed.FeedBarrier;
@@ -34,7 +35,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.commands.GroupCommandSupport;
 import io.sierra.server.resp.RefusedException;
-import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.FirstEventReader;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -87,7 +87,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
     }
 
     @Override
-    Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
+    Outcome read(NodeReader reader, boolean mayWait, Runnable resume) throws IOException {
         if (claim == null) {
             claim = attachOrJoin(new Poller(origin, resume));
         }
@@ -170,7 +170,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
     }
 
     /** Waits for the checkpoints, because the consumer may at once join again on another node. */
-    private Outcome leave(Claim current, EventReader reader) throws IOException {
+    private Outcome leave(Claim current, NodeReader reader) throws IOException {
         if (departure == null) {
             current.member().resign();
             departure = groups.storeDepartures(key.group());
@@ -179,7 +179,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         return departure.isDone() ? replyToLeave(reader) : Outcome.WAITING;
     }
 
-    private Outcome replyToLeave(EventReader reader) throws IOException {
+    private Outcome replyToLeave(NodeReader reader) throws IOException {
         FeedToken none = FeedToken.atStart(/* filterHash= */ 0, /* partitionCount= */ 0);
         FeedPage empty =
                 new FeedPage(List.of(), none, /* isCaughtUp= */ false, /* skipsExpired= */ false);
@@ -187,8 +187,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
         return Outcome.DONE;
     }
 
-    private Outcome readPage(Claim current, EventReader reader, boolean mayWait)
-            throws IOException {
+    private Outcome readPage(Claim current, NodeReader reader, boolean mayWait) throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
         PartitionReadFailures problems = current.member().readProblems();
         boolean areAvailable = subscriptions.areAllAvailable(assignment.partitionIds().size());
@@ -339,7 +338,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
     }
 
     private FeedMerger mergerOf(
-            EventReader reader,
+            NodeReader reader,
             MemberAssignment assignment,
             PageLimit size,
             EventRedeliveryCollector released) {
@@ -439,7 +438,7 @@ final class ConsumerGroupFeedPoll extends AbstractFeedPoll {
 
     /** Reads what the group needs to park an event; returns null if the event has just expired. */
     private static UnacknowledgedEvents.@Nullable Event describe(
-            FeedPage.Entry entry, EventReader reader) throws IOException {
+            FeedPage.Entry entry, NodeReader reader) throws IOException {
         int partitionId = entry.partitionId();
         long sequence = entry.sequence();
         return FirstEventReader.inPartition(

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.feed;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.feed.CompletenessGuard;
 import io.sierra.consumers.feed.ExpiredEventDetector;
 import io.sierra.consumers.feed.FeedBarrier;
@@ -16,7 +17,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.Account;
 import io.sierra.server.commands.CommandDispatcher;
 import io.sierra.server.resp.RefusedException;
-import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,7 @@ final class FeedPoll extends AbstractFeedPoll {
     }
 
     @Override
-    Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
+    Outcome read(NodeReader reader, boolean mayWait, Runnable resume) throws IOException {
         Failure unavailable = findUnavailablePartition();
         if (unavailable instanceof Failure.NoLeader && mayWait) {
             return Outcome.RETRY_SOON;
@@ -124,7 +124,7 @@ final class FeedPoll extends AbstractFeedPoll {
         return problem;
     }
 
-    private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait, Runnable resume)
+    private Outcome readPage(FeedToken after, NodeReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         boolean isCurrent = barrier.hasPassed(partitionIds);
         // Only the barrier reveals the latest events of other nodes, which may come first in the
@@ -140,8 +140,8 @@ final class FeedPoll extends AbstractFeedPoll {
         if (ends == null) {
             return Outcome.UNFINISHED;
         }
-        EventReader kept = isCurrent ? prepared.remoteEvents() : null;
-        EventReader source = kept == null ? reader : kept;
+        NodeReader kept = isCurrent ? prepared.remoteEvents() : null;
+        NodeReader source = kept == null ? reader : kept;
         FeedMerger merger = newMerger(source, filter, limit);
         boolean isUsable = hasTakenPage && view.isSameAs(currentView());
         FeedPage page = merger.merge(after, ends, isUsable ? prepared : PrefetchedPage.NONE);

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.subscriptions;
 
+import io.sierra.cluster.remote.NodeReader;
 import io.sierra.consumers.groups.delivery.AbstractGroupMember;
 import io.sierra.consumers.groups.delivery.InFlightTracker;
 import io.sierra.consumers.groups.delivery.RetryQuota;
@@ -43,7 +44,7 @@ final class FailedEventRedeliverer {
     FailedEventRedeliverer(
             AbstractGroupMember member,
             InFlightTracker tracker,
-            EventReader reader,
+            NodeReader reader,
             EventFilter wanted,
             long window) {
         this.member = member;

@@ -1,0 +1,184 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.TrimTombstoneMetadata;
+import io.sierra.storage.read.BatchReadPrefetcher;
+import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.PartitionScan;
+import io.sierra.storage.read.PrefetchedLookup;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.ScanSkipPolicy;
+import io.sierra.storage.read.SequenceJumps;
+import io.sierra.storage.read.StreamListPage;
+import io.sierra.storage.read.StreamNameRange;
+import io.sierra.storage.segment.LostEventRange;
+import io.sierra.storage.selection.IndexQuery;
+import java.io.IOException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The reader of a node without a cluster, which passes every read to its store. */
+record StandaloneReader(EventReader store) implements NodeReader {
+    @Override
+    public boolean isNear(int partitionId) {
+        return true;
+    }
+
+    @Override
+    public NodeReader nearby() {
+        return this;
+    }
+
+    @Override
+    public NodeReader withoutRetries() {
+        return this;
+    }
+
+    @Override
+    public NodeReader batching() {
+        return this;
+    }
+
+    @Override
+    public void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query) {}
+
+    @Override
+    public @Nullable NodeReader handOverPrefetched() {
+        return null;
+    }
+
+    @Override
+    public boolean isPrefetched(int partitionId, long sequence) {
+        return false;
+    }
+
+    @Override
+    public long watermark(int partitionId) {
+        return store.watermark(partitionId);
+    }
+
+    @Override
+    public @Nullable EventReader cached(
+            StreamId streamId, PartitionKey partitionKey, long watermark) {
+        return store.cached(streamId, partitionKey, watermark);
+    }
+
+    @Override
+    public @Nullable EventReader cached(EventId id) {
+        return store.cached(id);
+    }
+
+    @Override
+    public BatchReadPrefetcher readAhead() {
+        return store.readAhead();
+    }
+
+    @Override
+    public boolean get(EventId id, EventVisitor visitor) throws IOException {
+        return store.get(id, visitor);
+    }
+
+    @Override
+    public boolean get(EventId id, PrefetchedLookup hint, EventVisitor visitor) throws IOException {
+        return store.get(id, hint, visitor);
+    }
+
+    @Override
+    public long generationStart(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        return store.generationStart(streamId, partitionKey, watermark);
+    }
+
+    @Override
+    public TrimTombstoneMetadata trimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
+        return store.trimHistory(streamId, partitionKey, watermark);
+    }
+
+    @Override
+    public long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark)
+            throws IOException {
+        return store.streamVersion(streamId, partitionKey, watermark);
+    }
+
+    @Override
+    public long streamVersion(
+            StreamId streamId, PartitionKey partitionKey, long watermark, PrefetchedLookup hint)
+            throws IOException {
+        return store.streamVersion(streamId, partitionKey, watermark, hint);
+    }
+
+    @Override
+    public boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
+        return store.hasStream(streamId, watermarks);
+    }
+
+    @Override
+    public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return store.expiredRange(partitionId, firstSequence, endSequence);
+    }
+
+    @Override
+    public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return store.findLoss(partitionId, firstSequence, endSequence);
+    }
+
+    @Override
+    public @Nullable LostEventRange lostRange(int partitionId, long sequence) throws IOException {
+        return store.lostRange(partitionId, sequence);
+    }
+
+    @Override
+    public SequenceJumps jumps(int partitionId) throws IOException {
+        return store.jumps(partitionId);
+    }
+
+    @Override
+    public @Nullable SequenceJumps cachedJumps(int partitionId) {
+        return store.cachedJumps(partitionId);
+    }
+
+    @Override
+    public StreamListPage listStreams(StreamNameRange range, int count, long[] watermarks)
+            throws IOException {
+        return store.listStreams(range, count, watermarks);
+    }
+
+    @Override
+    public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
+            throws IOException {
+        return store.countEvents(prefix, by, watermarks);
+    }
+
+    @Override
+    public long scanStream(
+            StreamId streamId,
+            PartitionKey partitionKey,
+            ScanRange range,
+            long count,
+            long watermark,
+            EventVisitor visitor)
+            throws IOException {
+        return store.scanStream(streamId, partitionKey, range, count, watermark, visitor);
+    }
+
+    @Override
+    public long scanPartition(
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            ScanSkipPolicy skips,
+            EventVisitor visitor)
+            throws IOException {
+        return store.scanPartition(partitionId, range, count, watermark, skips, visitor);
+    }
+}
