@@ -1,10 +1,10 @@
 package io.sierra.consumers.subscription;
 
-import static io.sierra.server.commands.push.EventFixture.utf8;
+import static io.sierra.server.testing.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.command.SubscriptionOptions;
-import io.sierra.server.commands.push.EventFixture;
+import io.sierra.server.testing.EventFixture;
 import io.sierra.server.text.GlobPattern;
 import java.util.Arrays;
 import java.util.stream.IntStream;

@@ -1,6 +1,6 @@
 package io.sierra.server.commands;
 
-import static io.sierra.server.commands.push.EventFixture.utf8;
+import static io.sierra.server.testing.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,10 +8,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.sierra.server.commands.push.EventFixture;
 import io.sierra.server.resp.RespBuffer;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.testing.EventFixture;
 import io.sierra.server.testing.StoredEvent;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;

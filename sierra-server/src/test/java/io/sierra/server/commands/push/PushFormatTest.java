@@ -1,9 +1,9 @@
 package io.sierra.server.commands.push;
 
-import static io.sierra.server.commands.push.EventFixture.ID;
-import static io.sierra.server.commands.push.EventFixture.KEY;
-import static io.sierra.server.commands.push.EventFixture.TRANSACTION;
-import static io.sierra.server.commands.push.EventFixture.utf8;
+import static io.sierra.server.testing.EventFixture.ID;
+import static io.sierra.server.testing.EventFixture.KEY;
+import static io.sierra.server.testing.EventFixture.TRANSACTION;
+import static io.sierra.server.testing.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -12,6 +12,7 @@ import io.sierra.consumers.subscription.Positions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.testing.EventFixture;
 import io.sierra.server.testing.StoredEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

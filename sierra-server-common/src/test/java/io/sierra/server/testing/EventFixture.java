@@ -1,16 +1,15 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.testing;
 
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.testing.StoredEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 public final class EventFixture {
-    static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
-    static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
-    static final String TRANSACTION = "550e8400-e29b-41d4-a716-446655440000";
+    public static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
+    public static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
+    public static final String TRANSACTION = "550e8400-e29b-41d4-a716-446655440000";
 
     private EventFixture() {}
 
