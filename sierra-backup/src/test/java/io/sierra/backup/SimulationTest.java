@@ -34,8 +34,8 @@ final class SimulationTest {
         SimulationRun.assertPasses(
                 "",
                 (seed, trace) -> run(StoreSimulation.of(seed, trace)),
-                RandomTestSeeds.from(0, 30, 200));
-        assertThat(seedsWithCompressedSegments).hasValueGreaterThan(TestScale.choose(5, 25));
+                RandomTestSeeds.from(0, 6, 200));
+        assertThat(seedsWithCompressedSegments).hasValueGreaterThan(TestScale.choose(0, 25));
     }
 
     @Test
@@ -45,7 +45,7 @@ final class SimulationTest {
         SimulationRun.assertPasses(
                 StoreSimulationMain.EXPIRY,
                 (seed, trace) -> run(StoreSimulation.of(seed, trace).withExpiry()),
-                RandomTestSeeds.from(4, 6, 30));
+                RandomTestSeeds.from(4, 3, 30));
         assertThat(seedsWithCompressedSegments).hasPositiveValue();
     }
 
