@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
                     + " cell.",
             "The nodes of a cell replicate only to each other, which takes less CPU than replicas"
                 + " that are scattered over all nodes. The cluster keeps serving during the move.",
-            "All nodes must be up. You cannot undo the move, and releases before 0.11.0 can no"
+            "All nodes must be up. You cannot undo the move, and releases without cells can no"
                     + " longer open the cluster's data."
         },
         exitCodeList = {
