@@ -22,12 +22,15 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JacksonException.Reference;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.exc.MismatchedInputException;
@@ -122,6 +125,7 @@ public final class Jackson3Codec implements Codec {
         }
         SimpleModule asBefore = new SimpleModule("as in Jackson 2");
         asBefore.addSerializer(Locale.class, ToStringSerializer.instance);
+        asBefore.addKeySerializer(Locale.class, new LocaleKeySerializer());
         asBefore.addSerializer(Month.class, ToStringSerializer.instance);
         return mapper.addModule(asBefore);
     }
@@ -196,5 +200,13 @@ public final class Jackson3Codec implements Codec {
         Map<String, Object> fields = new HashMap<>();
         node.propertyNames().forEach(name -> fields.put(name, shapeOf(node.path(name))));
         return fields;
+    }
+
+    /** Writes {@code en_GB}, where Jackson 3.3 writes {@code en-GB}. */
+    private static final class LocaleKeySerializer extends ValueSerializer<Locale> {
+        @Override
+        public void serialize(Locale key, JsonGenerator json, SerializationContext context) {
+            json.writeName(key.toString());
+        }
     }
 }
