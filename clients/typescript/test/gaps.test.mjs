@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
 import { Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
-import { inTurn, row, setUp as setUpNode, until } from "./fake-node.mjs";
+import { inTurn, setUp as setUpNode } from "./fake-node.mjs";
 import { optionsOf, send, setUp, shorten, trim, url } from "./read-model.mjs";
 
 const ADDED = { name: "Added" };
