@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,6 +41,12 @@ class CurrentConsumersTest extends AbstractServerTest<TestServer> {
     @BeforeEach
     void selectResp3() throws IOException {
         client.call("HELLO", "3");
+    }
+
+    /** Without this, the server would wait for the delayed requests when it closes. */
+    @AfterEach
+    void letLeadersAnswer() {
+        answers.complete(null);
     }
 
     private void delayLeaders() {

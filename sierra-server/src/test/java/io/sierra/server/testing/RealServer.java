@@ -31,21 +31,24 @@ import java.util.stream.Stream;
 
 /** A server on a free port with a real store. A temporary store is deleted on close. */
 public final class RealServer implements ServerUnderTest {
-    private static final int SEGMENT_BYTES = 1 << 20;
     private static final int LONG_SEGMENT_BYTES = 64 << 20;
+
+    /** Has only two buckets, because opening them is most of the cost of a short test. */
+    private static final StoreOptions SMALL_STORE =
+            StoreOptions.defaults().withPartitioning(32, 2).withSegmentSizeBytes(1 << 20);
 
     private final Path directory;
     private final boolean keepsDirectory;
     private final LocalNode node;
     private final SierraServer server;
 
-    /** Starts a server with default settings and small segments. */
+    /** Starts a server with default settings and a small store. */
     public RealServer() throws IOException {
         this(_ -> {});
     }
 
     public RealServer(Consumer<TestServer.Settings> change) throws IOException {
-        this(Files.createTempDirectory("sierra-real-server"), false, SEGMENT_BYTES, change);
+        this(Files.createTempDirectory("sierra-real-server"), false, SMALL_STORE, change);
     }
 
     private RealServer(

@@ -70,8 +70,11 @@ public final class TestServer implements ServerUnderTest {
 
     @Override
     public void close() {
-        node.close();
+        // The server stores its consumer groups when it closes, so the node must still answer.
+        node.appendGate.open();
+        node.readGate.open();
         server.close();
+        node.close();
     }
 
     public static final class Settings {
