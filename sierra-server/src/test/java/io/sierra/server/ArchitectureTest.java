@@ -109,6 +109,7 @@ final class ArchitectureTest {
                     "cluster",
                     "storage",
                     "protocol",
+                    "server.info",
                     "server.resp",
                     "server.state",
                     "server.text");
