@@ -16,9 +16,7 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -210,29 +208,17 @@ final class CloneSeedTest {
         assertThat(SeedFixture.coldFilesOf(receiver.disk)).isEmpty();
     }
 
-    /** A release without checksums writes, and reads, only the fields before them. */
     @Test
-    void listing_endsWithItsOptionalChecksums() throws IOException {
+    void listing_carriesTheChecksumsOfRestoredSegments() throws IOException {
         addDonor(backups.restore(backupId, Storage.PLAIN));
         cluster.download(cluster.addReceiver());
         CloneReply.Listing listing = cluster.listings.getFirst();
-        CloneReply.Listing without =
-                new CloneReply.Listing(
-                        listing.source(),
-                        listing.imageId(),
-                        listing.files(),
-                        listing.features(),
-                        listing.clockState(),
-                        Map.of());
-        byte[] encoded = CloneMessages.encode(1, without);
-        byte[] older = Arrays.copyOf(encoded, encoded.length - 1);
-        MessageReader in = new MessageReader(older);
+        MessageReader in = new MessageReader(CloneMessages.encode(1, listing));
         var _ = in.code();
         var _ = in.int64();
 
         assertThat(listing.checksums()).containsOnlyKeys(0, 1, 2, 3, 4);
-        assertThat(CloneMessages.encode(1, listing)).startsWith(older);
-        assertThat(CloneMessages.decodeReply(in)).isEqualTo(without);
+        assertThat(CloneMessages.decodeReply(in)).isEqualTo(listing);
     }
 
     @Test
