@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One process of a node: the real commands, subscriptions and groups on a {@link SimulatedNode}.
@@ -52,9 +53,12 @@ final class Server {
         this.index = index;
         process.locksPerSwitch = setup.locksPerSwitch();
         process.start(() -> {
+            // Only a standalone node loads its users without a thread, so join after the start.
+            Supplier<@Nullable ClusterStatus> joined =
+                    () -> services.isDone() ? cluster.get() : null;
             GroupManager groups =
                     new GroupManager(
-                            new SimulatedNode(log, setup.latencyMillis(), cluster),
+                            new SimulatedNode(log, setup.latencyMillis(), joined),
                             Duration.ofMillis(setup.timeoutMillis()),
                             new StateMemoryBudget(Long.MAX_VALUE),
                             new SkewedClock(Choices.between(0, setup.skewMillis())));

@@ -11,6 +11,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.testing.AbstractMemoryNode;
 import io.sierra.server.testing.FakeCluster;
+import io.sierra.server.testing.FakeStoreStatus;
 import io.sierra.storage.agent.AppendRequest;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode extends AbstractMemoryNode {
     private final SharedLog log;
     private final int maxLatencyMillis;
-    private final Supplier<ClusterStatus> cluster;
+    private final Supplier<@Nullable ClusterStatus> cluster;
     private final ReplicaReader reader;
     private final CommitPublisher commits = new CommitPublisher(this::failureOf);
     private long replicatedSize;
 
-    SimulatedNode(SharedLog log, int maxLatencyMillis, Supplier<ClusterStatus> cluster) {
+    SimulatedNode(SharedLog log, int maxLatencyMillis, Supplier<@Nullable ClusterStatus> cluster) {
         this.log = log;
         this.maxLatencyMillis = maxLatencyMillis;
         this.cluster = cluster;
@@ -111,7 +112,12 @@ final class SimulatedNode extends AbstractMemoryNode {
 
     @Override
     public StoreStatus storeStatus() {
-        throw new UnsupportedOperationException("groups do not read the status of the store");
+        return new FakeStoreStatus(
+                () -> {
+                    throw new UnsupportedOperationException(
+                            "groups do not read the summary of the store");
+                },
+                this::failureOf);
     }
 
     @Override
